@@ -46,10 +46,10 @@ static inline int disk_other_files_percent(int64_t total, int64_t usable, int64_
 }
 
 /* Returns whether another log file leaves enough for tables, controllers, and the copies that making room needs. Nothing else
- * stops a replica that catches up. */
+ * stops a replica that catches up. A disk of very few files has to do with less. */
 static inline bool disk_fits_log_file(int64_t total, int64_t usable, int64_t size)
 {
-    return usable - size >= min_i64(total / 33, size / 2 * 3);
+    return usable - size >= min_i64(total / 8, size / 2 * 3);
 }
 
 #endif

@@ -75,6 +75,12 @@ bool clean_is_expired(const struct clean_rules *rules, const struct clean_state 
     return state->share_ratio > 0 ? state->share_ratio > used : is_above(state, used);
 }
 
+int64_t clean_headroom(const struct clean_rules *rules, const struct clean_state *state)
+{
+    double limit = disk_limit_refuses(rules->warning_percent) + OVERRUN;
+    return (int64_t)((double)state->size * (1 - limit)) + state->stores * state->file_size;
+}
+
 /* Each store has an open log file and the next one, whose space cannot be freed whatever they contain. Where read messages
  * never go early, the limit is that at which all sends are refused. */
 int64_t clean_capacity(const struct clean_rules *rules, const struct clean_state *state)

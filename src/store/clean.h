@@ -43,9 +43,9 @@ struct clean_state {
     int64_t coming;        /* bytes that its logs will take in the next seconds */
     bool no_room;          /* the next commit log file could not be created */
     bool is_futile;        /* so much is unreleased that deleting frees no space */
-    bool is_tight;         /* after one more file, the copies of another one might not fit */
-    bool replica_is_full;  /* a replica of a store on the disk has told its room */
-    bool is_exact;         /* the ratios show a deletion at once */
+    bool is_tight;        /* after one more file, the copies of another one might not fit; or it lacks clean_headroom */
+    bool replica_is_full; /* a replica of a store on the disk has told its room */
+    bool is_exact;        /* the ratios show a deletion at once */
 };
 
 /* These return the used part of a partition, rounded up to a whole percent as in Java. -1: unknown. */
@@ -58,6 +58,9 @@ bool clean_disk_lacks_room(const struct clean_rules *rules, const struct clean_s
 bool clean_lacks_room(const struct clean_rules *rules, const struct clean_state *state); /* the disk, or the share */
 /* Returns whether the disk, or the share, is so full that small topics give up their read messages for a new log file. */
 bool clean_may_force(const struct clean_rules *rules, const struct clean_state *state);
+/* Returns the bytes that have to be free so that all stores can begin a new file at once, and no send is refused. Their logs grow
+ * alike, so they do. That matters only on disks of a few dozen files. */
+int64_t clean_headroom(const struct clean_rules *rules, const struct clean_state *state);
 /* These return the bytes that protected messages may take of the disk, and of the broker's share (room_rule.h). */
 int64_t clean_capacity(const struct clean_rules *rules, const struct clean_state *state);
 int64_t clean_share_capacity(const struct clean_rules *rules, const struct clean_state *state);

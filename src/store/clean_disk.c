@@ -135,6 +135,7 @@ void clean_disk_need_room(struct store *s)
 /* Sums over the stores of a disk, in bytes. */
 struct disk_sums {
     int64_t closed_files, files, logs, copies;
+    int64_t copying;    /* the files that go as soon as their copies are written */
     int64_t coming;     /* the files that will be created within AHEAD_MS */
     uint64_t deletions; /* as in struct shared_disk */
     int64_t stores;
@@ -154,6 +155,7 @@ static struct disk_sums sums_of(const struct store *of)
         sums.copies += k ? k->bytes : 0;
         sums.files += (int64_t)clog_files(s->log) * size;
         sums.logs += clog_max(s->log) - clog_min(s->log);
+        sums.copying += m->is_copying ? size : 0;
         sums.stores++;
         sums.has_replica_room |= clean_disk_replica_room(m) != ROOM_UNLIMITED;
     }
@@ -263,9 +265,11 @@ void clean_disk_measure(struct store *s, const struct clean_rules *rules, struct
     state->other_bytes = state->total - state->usable - sums.files - sums.copies;
     state->is_exact = state->log_ratio >= 0 && has_one_disk(s);
     int64_t usable = state->usable;
-    /* Space that is not released yet counts as free, or the next file would go for nothing. */
-    if (follow_release(s, &sums, state) && state->is_exact && state->unreleased) {
-        usable = min_i64(usable + state->unreleased, state->total);
+    /* Space that is about to be released counts as free. Otherwise the next file would go for nothing, and a copy would count
+     * as another program's file. */
+    int64_t soon_free = (follow_release(s, &sums, state) ? state->unreleased : 0) + sums.copying;
+    if (state->is_exact && soon_free) {
+        usable = min_i64(usable + soon_free, state->total);
         used = state->total - usable;
         state->log_ratio = clean_ratio(state->total, usable);
         state->no_room &= !disk_fits_log_file(state->total, usable, state->file_size);
@@ -274,7 +278,7 @@ void clean_disk_measure(struct store *s, const struct clean_rules *rules, struct
     state->stored = sums.logs + sums.copies;
     state->stores = sums.stores;
     state->replica_is_full = sums.has_replica_room;
-    state->is_tight = k && state->is_exact && usable < 2 * state->file_size;
+    state->is_tight = k && state->is_exact && usable < max_i64(2 * state->file_size, clean_headroom(rules, state));
     state->queue_ratio = state->is_exact ? state->log_ratio : clean_disk_ratio(s->fs, s->conf.storePathRootDir);
     int64_t own = clog_max(s->log) - clog_min(s->log) + (k ? k->bytes : 0);
     state->share = shares > 1 ? state->size / shares : 0;
@@ -343,6 +347,26 @@ bool clean_disk_offer(struct store *s, const struct clean_state *state, const st
         own->turn_ms = 0;
     pthread_mutex_unlock(&d->lock);
     return is_turn;
+}
+
+bool clean_disk_begin_copy(struct store *s)
+{
+    int64_t total, usable, size = clog_segment_size(s->log), copying = 0;
+    bool is_known = s->fs->space(s->fs, s->conf.storePathRootDir, &total, &usable) == 0;
+    struct shared_disk *d = lock_disk(s);
+    LIST_EACH(m, &d->members, struct disk_member, node)
+        copying += m->is_copying ? clog_segment_size(m->store->log) : 0;
+    bool may = copying == 0 || !is_known || usable >= copying + size / 2 * 3;
+    s->cleaner.member->is_copying = may;
+    pthread_mutex_unlock(&d->lock);
+    return may;
+}
+
+void clean_disk_end_copy(struct store *s)
+{
+    struct shared_disk *d = lock_disk(s);
+    s->cleaner.member->is_copying = false;
+    pthread_mutex_unlock(&d->lock);
 }
 
 void clean_disk_freed(struct store *s, const struct clean_state *state, int64_t bytes)

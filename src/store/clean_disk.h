@@ -42,6 +42,10 @@ struct disk_verdict clean_disk_judge(struct store *s, const struct clean_rules *
 void clean_disk_acquit(struct store *s); /* the disk is too empty to be judged, so nobody is refused */
 /* Publishes what the store would delete; NULL: it does not lack room. Returns whether it is its turn. */
 bool clean_disk_offer(struct store *s, const struct clean_state *state, const struct room_offer *offer);
+/* Announces that what stays of the oldest file will be on the disk twice, until clean_disk_end_copy. Returns false if another
+ * store is copying, and the copies of both might not fit. */
+bool clean_disk_begin_copy(struct store *s);
+void clean_disk_end_copy(struct store *s);
 /* Records the deletion of so many bytes. state: as measured before it. */
 void clean_disk_freed(struct store *s, const struct clean_state *state, int64_t bytes);
 /* Returns whether a store has something to delete, and the disk has not waited long for that. */

@@ -39,6 +39,7 @@ struct disk_member {
     int64_t seen_end;
     int64_t seen_ms;        /* 0: its cleaner has not started */
     _Atomic int64_t growth; /* of the log, in about AHEAD_MS */
+    bool is_copying;        /* clean_disk_begin_copy */
     struct room_offer offer;
     uint64_t offered_at, changed_at, lacks_since; /* values of shared_disk.offers; lacks_since 0: it has room */
     int64_t turn_ms;                              /* since when others have waited for it; 0: they do not */

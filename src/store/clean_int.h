@@ -20,11 +20,13 @@ struct cleaner {
     int64_t prepared_in;         /* for the preparer: number of the last log file when it last prepared the next one */
     atomic_int clean_now;        /* remaining rounds of cleaning that may delete files at any hour (store_clean_now) */
     int64_t last_clean_ms, cleaned_log_min;
-    int64_t kept_end;      /* end of the commit log file last reported as expired but not yet in tiered storage */
-    int64_t cleared;       /* the highest answer since is_urgent was set */
-    int64_t held_end;      /* end of the log file in which messages were waiting at the last answer */
-    bool is_counted;       /* the disk is so full that a topic may have to be refused */
-    uint64_t needs_met;    /* the value of `needs` when the disk last had room, or nothing was left to delete */
+    int64_t kept_end;   /* end of the commit log file last reported as expired but not yet in tiered storage */
+    int64_t cleared;    /* the highest answer since is_urgent was set */
+    int64_t held_end;   /* end of the log file in which messages were waiting at the last answer */
+    bool is_counted;    /* the disk is so full that a topic may have to be refused */
+    uint64_t needs_met; /* the value of `needs` when the disk last had room, or nothing was left to delete */
+    int64_t no_space_usable,
+        no_space_until;    /* the last copies did not fit into so much; monotonic time of the next try */
     int64_t missing_since; /* monotonic time since which the oldest log file has had no name; 0: it has one */
     int64_t trash_oldest;  /* no item of the trash is older than this wall clock time */
 };

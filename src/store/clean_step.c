@@ -22,6 +22,7 @@ enum {
     REFUSALS = 16,          /* a full disk begins no new file, so this many refused messages stand for one */
     MANUAL_ROUNDS = 20,
     SLICE_MS = 50,
+    NO_SPACE_MS = 5000, /* pause after copies have not fitted, unless the disk gets more space */
     MISSING_MS = 60000, /* time after which a log file without a name counts as deleted */
 };
 
@@ -93,10 +94,13 @@ static int remove_first(struct store *s, enum retention_cause cause, unsigned ke
     clog_file_path(s->log, from, path, sizeof path);
     if (!is_dispensable(s, path))
         return -EAGAIN;
-    int r = k ? k->keep(k->arg, from, end, keep) : 0;
-    if (r)
-        return r;
-    r = clog_remove_first(s->log);
+    if (k && !clean_disk_begin_copy(s))
+        return -EAGAIN;
+    int unkept = k ? k->keep(k->arg, from, end, keep) : 0;
+    int r = unkept ? 0 : clog_remove_first(s->log);
+    clean_disk_end_copy(s);
+    if (unkept)
+        return unkept;
     if (r == -ENOENT)
         LOG(LOG_WARN, "store", "the commit log file %s was deleted by another program: its messages are lost", path);
     else if (r < 0)
@@ -205,6 +209,25 @@ static bool make_room(struct cleaning_round *r, const struct disk_verdict *v, in
     return false;
 }
 
+/* If the copies of the oldest file do not fit, small topics give up their read messages, and then only copies are deleted. */
+static bool make_room_somehow(struct cleaning_round *r, struct disk_verdict *v, int64_t mtime)
+{
+    struct cleaner *c = &r->s->cleaner;
+    bool pauses = clock_mono_ms() < c->no_space_until && r->state.usable <= c->no_space_usable;
+    if (!pauses) {
+        if (make_room(r, v, mtime))
+            return true;
+        if (!r->has_no_space)
+            return false;
+        c->no_space_usable = r->state.usable;
+        c->no_space_until = clock_mono_ms() + NO_SPACE_MS;
+    }
+    v->keep &= ~(unsigned)KEEP_SMALL;
+    if (!pauses && make_room(r, v, mtime))
+        return true;
+    return make_room(r, v, -1);
+}
+
 /* Deletes the next file or part, if one has to go. */
 static bool delete_next(struct cleaning_round *r)
 {
@@ -223,12 +246,8 @@ static bool delete_next(struct cleaning_round *r)
         ask_ahead(r, &v);
     if (!lacks_room || v.rule.is_exhausted)
         c->needs_met = r->needs;
-    if (lacks_room) {
-        if (make_room(r, &v, mtime))
-            return true;
-        v.keep &= ~(unsigned)KEEP_SMALL;
-        return r->has_no_space && (make_room(r, &v, mtime) || make_room(r, &v, -1));
-    }
+    if (lacks_room)
+        return make_room_somehow(r, &v, mtime);
     (void)clean_disk_offer(s, &r->state, NULL);
     return is_expired && (r->is_regular || r->answered) && nothing_waits(r) &&
            remove_first(s, RETENTION_EXPIRED, KEEP_TRASH | KEEP_UNCLAIMED) == 0;

@@ -3,7 +3,6 @@ retention, and the audit finds those. A server deletes nothing in its first minu
 """
 # label: patient
 
-import re
 from pathlib import Path
 
 from harness.machines import until
@@ -36,7 +35,7 @@ last = max(Path("west/commitlog").glob("0*"))
 west.send(1, 800, "ord_hole", width=4000)
 west.gets(1, 800, "ord_hole")
 until(lambda: not last.exists(), 120, "the log expires")
-assert not re.search("^(hole|unread):", text := status(), re.M), text
+assert "hole:" not in (text := status()) and "unread:" not in text, text
 
 for topic in "ord_hole", "ord_gone", "orders":
     crocket(f"set topic {topic} --retention 1s -n {west}")
@@ -47,8 +46,7 @@ says("nothing was changed.*--accept unread:orders", f"mirror switch --to {west} 
 mirror()
 will_say("^ord_hole +back +0 +0.0 +0 +the copy lacks", status)
 says("nothing was changed.*--accept hole:ord_hole", f"mirror switch --to {east} --topics ord_hole --accept hole:orders,unread:ord_hole")
-says("is the primary region of 2 topics", f"mirror switch --to {east} --accept hole:ord_hole,hole:ord_gone,settings:ord_hole,settings:ord_gone")
-crocket(f"set topic ord_gone --retention default -n {west}")
+says("is the primary region of 2 topics", f"mirror switch --to {east} --accept hole:ord_hole,hole:ord_gone")
 east.send(21, 24, "ord_gone")
 says("^24 different, 24 in all", east.stored("ord_gone"))
 await_copied("ord_gone")

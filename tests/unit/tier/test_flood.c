@@ -590,6 +590,18 @@ static void the_log_never_takes_the_last_of_the_disk(void **state)
     assert_int_equal(begin_of(&a, "Q"), 0);
 }
 
+/* Otherwise nothing could go until the backlog is read. */
+static void a_small_disk_keeps_the_space_to_copy_a_file_of_unread_messages(void **state)
+{
+    fs_sim_space(disk, 20L * FIXTURE_SEGMENT);
+    fill(&a, "Q", 2, NULL);
+    while (put(&a, "A", false) == PUT_OK)
+        continue;
+    clean();
+    assert_int_equal(put(&a, "A", false), PUT_OK);
+    assert_int_equal(begin_of(&a, "Q"), 0);
+}
+
 static void without_space_for_its_copies_a_file_stays(void **state)
 {
     fill(&a, "Q", 2, NULL);
@@ -829,6 +841,7 @@ int main(void)
         TEST(without_force_a_purge_makes_room),
         TEST(own_records_use_the_reserve_but_not_all_of_it),
         TEST(the_log_never_takes_the_last_of_the_disk),
+        TEST(a_small_disk_keeps_the_space_to_copy_a_file_of_unread_messages),
         TEST(without_space_for_its_copies_a_file_stays),
         TEST(the_broker_is_asked_before_room_is_lacking),
         TEST(storing_anew_is_no_reason_to_store_more_anew),

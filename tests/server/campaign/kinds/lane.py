@@ -21,7 +21,7 @@ class Case(Kind):
 
     protocols = (*REMOTING, *GRPC, *HTTP)
     others = "libcrocket makes the requests of the column remoting"
-    has_lane = lives_as_retry = True
+    has_lane = True
     is_deleted = False
     failed = ()  # the bodies of the canary
 

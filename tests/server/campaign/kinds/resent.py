@@ -47,8 +47,6 @@ class Case(dead_letter.Case):
 
     def excuse(self, operation):
         super().excuse(operation)
-        if self.has_older() or operation.drops_consumed:  # an older release keeps the marks, but cannot show them
+        if self.has_older():  # it keeps the marks, but cannot show them
             for name in self.marked:
                 self.ledger.promise(f"mark at {name}", Must.NOTHING)
-        if self.marked and operation.drops_consumed:  # a dead letter stays until it is resent
-            self.ledger.promise(self.bodies("taken")[0], Must.NOTHING)

@@ -10,7 +10,6 @@ class Row(Operation):
     has_traffic = False
     drops_consumed = True
     is_random = False
-    limit = "`crocket where` does not find a retry whose original has expired"
 
     def run(self, trial):
         expire_log(trial)

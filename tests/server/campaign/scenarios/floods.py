@@ -121,10 +121,7 @@ class Run:
                     self.refusals.append(str(failure))
                     return
                 self.masters = {}
-                lacks_room = is_full_disk(failure) or is_refusal_of(topic, failure)
-                if lacks_room and not self.failures["full"]:
-                    self.say(f"{time.strftime('%X')} {failure}")
-                self.failures["full" if lacks_room else "other"] += 1
+                self.failures["full" if is_full_disk(failure) or is_refusal_of(topic, failure) else "other"] += 1
                 raise
             self.sent[topic, group].append(body)
 
@@ -156,11 +153,10 @@ class Run:
         missing = {body for group in GROUPS for body in self.sent[topic, group]} - set(taken)
         end = time.monotonic() + (START_S / 4 if self.wrong else START_S)
         while missing and time.monotonic() < end:
-            before = len(missing)
             with contextlib.suppress(*FAILURES):
                 for message in take():
                     missing.discard(message.body.rstrip())
-            time.sleep(0.1 if len(missing) == before else 0)
+            time.sleep(0.1 if missing else 0)
         self.expect(not missing, f"a consumer of {topic} does not get {len(missing)} messages")
 
     def stop_group(self, topic: str) -> None:
@@ -366,7 +362,6 @@ def long_retention(run: Run, has_expired: bool) -> None:
     if has_expired:
         expire_logs(run)
     run.stop_group("orders")
-    run.stop_group(FLOOD)
     run.write(0.55 * DISK, clicks=60, orders=1, ledger=1)
     run.check_refusals()
     write_behind(run)

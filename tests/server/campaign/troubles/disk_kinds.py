@@ -93,11 +93,6 @@ def disks_for_flood(cluster: Cluster) -> None:
         machine.disk.make_in_memory(f"{DISK >> 20}m")
 
 
-def enlarge_disks(cluster: Cluster) -> None:
-    for machine in cluster.machines.values():
-        run("mount", "-o", f"remount,size={4 * DISK}", machine.data)
-
-
 def mount_tier(cluster: Cluster) -> None:
     os.makedirs("/run/tier", exist_ok=True)
     run("mount", "-t", "tmpfs", "-o", "size=50m", "tmpfs", "/run/tier")
@@ -151,7 +146,7 @@ KINDS = (
         ("topic-refused",),
         flood,
         "Do that, or enlarge the disk",
-        enlarge_disks,
+        lambda cluster: cluster.tool("purge", "topic", "clicks"),
         also=("topic-will-be-refused", "disk-will-fill", "RocketMQDiskWillFill", "disk-large-topics", "disk-deletes-expired"),
         setup=Setup(SMALL_FILES, prepare=disks_for_flood),
     ),
