@@ -239,7 +239,9 @@ static void consume(struct topic *t, double step)
 static void take_step(const struct situation *s)
 {
     disks[0].other = least(s->other, 8 * now);
-    bool is_full = clean(&disks[0]) | (s->replica && clean(&disks[1])), any = false;
+    bool is_full = clean(&disks[0]), any = false;
+    if (s->replica && clean(&disks[1]))
+        is_full = true;
     int64_t of_replica = s->replica ? judge(&disks[1], ROOM_UNLIMITED) : ROOM_UNLIMITED;
     double room = least((double)judge(&disks[0], of_replica), (double)of_replica) / PERCENT, total = 1e-9;
     for (struct topic *t = topics; t < topics + n_topics; t++) {
