@@ -224,7 +224,8 @@ class Run:
         for machine in [self.cluster[number] for number in full or MACHINES]:
             counts = [len(log_files(machine, group)) for group in GROUPS]
             self.expect(all(log_start(machine, group) for group in GROUPS), f"a broker of machine {machine.number} has deleted no file")
-            self.expect(max(counts) - min(counts) <= 3, f"with equal traffic the brokers of machine {machine.number} keep {counts} files")
+            # A backlog frees nothing until it is copied, and then all files behind it go at once.
+            self.expect(self.refusals or max(counts) - min(counts) <= 3, f"with equal traffic the brokers of machine {machine.number} keep {counts} files")
             # A master with a full disk steps aside, which can hide the refusal from producers.
             # A replica that catches up writes many times faster than the flood, and has no producers.
             has_refused = "refusing messages" in Path(machine.log).read_text() and machine.number != restarted
