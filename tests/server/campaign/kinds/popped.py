@@ -12,7 +12,7 @@ class Case(Kind):
     protocols = (*REMOTING, *GRPC, *HTTP)
     others = "libcrocket pulls"
     without = {"go": "it only pulls"}
-    waits = True
+    waits = lives_as_retry = True
     ends_as = "open"
     held = ()  # they must stay invisible
 
