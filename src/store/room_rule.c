@@ -39,6 +39,17 @@ static int64_t mark_small(struct holding **topics, size_t n, int64_t percent)
     return freeable;
 }
 
+/* It divides, because network file systems report sizes that cannot be multiplied. */
+static bool takes_too_much(int64_t bytes, int64_t room)
+{
+    return (bytes + ROOM_FACTOR - 1) / ROOM_FACTOR > room;
+}
+
+bool room_may_refuse(int64_t stored, int64_t capacity)
+{
+    return takes_too_much(stored, capacity - stored);
+}
+
 struct room_verdict room_judge(struct holding **topics, size_t n, const struct room_disk *disk)
 {
     struct room_verdict v = {.room = disk->capacity};
@@ -51,9 +62,10 @@ struct room_verdict room_judge(struct holding **topics, size_t n, const struct r
     }
 
     int64_t room = min_i64(v.room, disk->other_room);
-    int64_t most = max_i64(ROOM_FACTOR * max_i64(room, 0), disk->size / HARMLESS_PARTS);
-    for (size_t i = 0; i < n; i++)
-        topics[i]->is_refused = (room > 0 ? holding_owed(topics[i]) : holding_protected(topics[i])) > most;
+    for (size_t i = 0; i < n; i++) {
+        int64_t bytes = room > 0 ? holding_owed(topics[i]) : holding_protected(topics[i]);
+        topics[i]->is_refused = takes_too_much(bytes, room) && bytes > disk->size / HARMLESS_PARTS;
+    }
 
     int64_t of_large = freeable - mark_small(topics, n, disk->size / 100);
     int64_t worth = max_i64(disk->size / WORTH_DELETING_PARTS, waiting / ROOM_ANEW_PER_FREED);

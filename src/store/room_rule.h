@@ -62,9 +62,6 @@ struct room_verdict room_judge(struct holding **topics, size_t n, const struct r
 
 /* Returns whether a topic could be refused if all of so many stored bytes were its unread messages. Until then nothing has
  * to be counted. */
-static inline bool room_may_refuse(int64_t stored, int64_t capacity)
-{
-    return stored > ROOM_FACTOR * (capacity - stored);
-}
+bool room_may_refuse(int64_t stored, int64_t capacity);
 
 #endif

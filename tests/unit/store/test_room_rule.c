@@ -339,6 +339,7 @@ static void the_limits_are_as_documented(void **state)
     assert_true(is_refused((struct holding){.unread = 3}, (struct holding){.unread = 880}));
     assert_false(room_may_refuse(755, 850));
     assert_true(room_may_refuse(756, 850));
+    assert_false(room_may_refuse(756, INT64_MAX));
 }
 
 int main(void)
