@@ -130,6 +130,26 @@ bool group_update(struct broker *b, const struct caller *c, const struct group_c
     return groups_update(b, c, config, 1, no);
 }
 
+static void count_as_read(void *broker, struct cq *q)
+{
+    const struct broker *b = broker;
+    offset_note_fetched(b->offsets, cq_topic(q), cq_id(q), cq_max(q));
+}
+
+/* What a deleted group gives up counts as read, in one topic or in all if `only` is null. Otherwise a topic that loses its last
+ * group would wait for a first one again, and stay refused. Without memory it does. */
+static void give_up_unread(struct broker *b, struct str group, struct str only)
+{
+    struct arena a = {0};
+    struct str *topics;
+    size_t n;
+    offset_topics_of(b->offsets, group, &a, &topics, &n);
+    for (size_t i = 0; topics && broker_is_master(b) && i < n; i++)
+        if ((str_is_null(only) || str_eq(only, topics[i])) && offset_has_start_time(topics[i]))
+            store_each_queue_of(b->store, topics[i], count_as_read, b);
+    arena_free(&a);
+}
+
 /* Only the offsets tell whose retry topics of pops these are. Left behind, they would outlive their topic, too, and be
  * delivered as messages of a new one. */
 static bool record_deletion(struct broker *b, struct str group, struct refusal *no)
@@ -159,6 +179,7 @@ bool groups_remove(struct broker *b, const struct caller *c, const struct str *n
         arena_free(&a);
         bool is_done = !group_is_lane(b->groups, names[i]) || lane_delete(b, names[i]);
         bool drops = is_done && (with_offsets || lite);
+        give_up_unread(b, names[i], STR_NULL);
         if (drops && broker_is_master(b) && !record_deletion(b, names[i], no))
             return false;
         group_delete(b->groups, names[i]);
@@ -211,6 +232,7 @@ bool group_leave_topic(struct broker *b, const struct caller *c, struct str grou
         return refuse(no, REFUSED_INVALID_PARAMETER,
                       "the names of group %.*s and its topic are too long to record: delete the whole group",
                       STR_ARG(group));
+    give_up_unread(b, group, topic);
     pop_revive_hold(b->revive);
     bool done = pop_retries_delete(b, group, topic, no) && discard_group_unread(b, group, topic, no) &&
                 (store_delete(b->store, DELETION_GROUP, &name, 1, &err) == 0 ||

@@ -47,7 +47,7 @@ const struct held_queue *holding_queue(const struct offset_holding *h, int32_t q
 enum offset_mark {
     MARK_NONE,   /* the name is a group's */
     MARK_RESENT, /* send/resent.h */
-    /* For each queue: how far it was fetched by consumers that do not commit. */
+    /* For each queue: how far it was fetched by consumers that do not commit, or given up by a deleted group. */
     MARK_FETCHED,
     /* For a topic and group: holding.sum when the group lost its claim. Any commit that moves an offset outdates the mark. */
     MARK_LAPSED,

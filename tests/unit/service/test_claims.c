@@ -125,6 +125,19 @@ static void a_deleted_group_holds_nothing_until_it_is_back(void **state)
     assert_int_equal(held("T", "G"), 2);
 }
 
+/* Otherwise a refused topic would stay refused after its only group is deleted. */
+static void what_a_deleted_group_gives_up_counts_as_read(void **state)
+{
+    join("G", "T", 2);
+    assert_true(group_leave_topic(bare.b, &bare_caller, G, T, &no));
+    put("T", 1);
+    assert_int_equal(lowest("T", NULL, CLAIM_FETCHED), MESSAGES);
+    join("G", "T", 2);
+    delete_group("G", true);
+    restart();
+    assert_int_equal(lowest("T", NULL, CLAIM_FETCHED), MESSAGES + 1);
+}
+
 static void the_trash_brings_back_only_the_claims_of_living_groups(void **state)
 {
     struct buf out = {0};
@@ -472,6 +485,7 @@ int main(void)
         TEST(a_retention_of_the_topic_lets_no_group_lapse),
         TEST(temporary_groups_go_a_day_after_their_last_use),
         TEST(a_group_leaves_one_topic),
+        TEST(what_a_deleted_group_gives_up_counts_as_read),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
