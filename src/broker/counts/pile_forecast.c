@@ -14,10 +14,10 @@ int64_t pile_expected(int64_t bytes, double rate, int64_t ms)
 static int64_t ms_until_refused(const struct pile *p, int64_t room, double rate, int64_t expected)
 {
     int64_t unread_then = p->unread + (p->unread_grows ? p->expected : 0);
-    if (unread_then <= ROOM_FACTOR * (room - expected) || (unread_then == 0 && !p->has_retention))
+    if (unread_then / ROOM_FACTOR <= room - expected || (unread_then == 0 && !p->has_retention))
         return -1;
     double closing = ROOM_FACTOR * rate + (p->unread_grows ? p->rate : 0);
-    return max_i64(0, (int64_t)((double)(ROOM_FACTOR * room - p->unread) / closing));
+    return max_i64(0, (int64_t)((ROOM_FACTOR * (double)room - (double)p->unread) / closing));
 }
 
 const struct pile *pile_refused_first(const struct pile *piles, size_t n, int64_t room, int64_t *ms)

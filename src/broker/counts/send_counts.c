@@ -8,13 +8,24 @@ static struct str first_line(struct str text)
     return line;
 }
 
+/* Cuts a long text behind a sentence if it can, since half a command could name another topic. */
+static size_t fitting_length(struct str line)
+{
+    if (line.len < SEND_REASON)
+        return line.len;
+    for (size_t len = SEND_REASON - 1; len > 0; len--)
+        if (line.ptr[len] == '.' && len + 1 < line.len && line.ptr[len + 1] == ' ')
+            return len;
+    return SEND_REASON - 1;
+}
+
 void send_counts_refuse(struct send_counts *c, enum refusal_code code, struct str text)
 {
     send_counts_add(&c->refused[code]);
     if (text.len == 0 || atomic_load_explicit(&c->reasons[code].there, memory_order_acquire))
         return;
     struct str line = first_line(text);
-    size_t len = line.len < SEND_REASON ? line.len : SEND_REASON - 1;
+    size_t len = fitting_length(line);
     memcpy(c->reasons[code].text, line.ptr, len);
     c->reasons[code].text[len] = '\0';
     atomic_store_explicit(&c->reasons[code].there, true, memory_order_release);

@@ -296,6 +296,11 @@ static void look_at_refusals(struct broker_history *h, struct watch *w, int64_t 
         look_at_burst(h, code, u, now);
         if (u->since_ms == 0)
             continue;
+        /* A refused topic has a finding of its own, whose text follows the cause. */
+        if (code == REFUSED_SERVICE_NOT_AVAILABLE && own_trouble_lasts(h->b, TROUBLE_TOPIC_REFUSED)) {
+            u->in_role_ms = 0;
+            find_reason(h, code, u->reason);
+        }
         bool ends = has_lasted(u->last_ms, now, QUIET_MS);
         if (ends)
             tell_burst(h, u, now);

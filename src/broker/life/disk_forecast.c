@@ -8,6 +8,7 @@
 #include "broker/broker_int.h"
 #include "broker/counts/health.h"
 #include "broker/counts/own_troubles.h"
+#include "broker/send/refused_topics.h"
 #include "message/topic_names.h"
 #include "model/disk_limits.h"
 #include "os/fs.h"
@@ -17,6 +18,7 @@
 #include "tier/retained.h"
 
 #include <assert.h>
+#include <stdio.h>
 #include <stdlib.h>
 
 enum {
@@ -163,14 +165,17 @@ static void set_trouble(struct disk_forecast *f, enum trouble_id trouble, bool l
     buf_free(text);
 }
 
-static void add_time(struct buf *text, int64_t minutes)
+enum { TIME_TEXT = 24 };
+
+static const char *time_text(int64_t minutes, char out[TIME_TEXT])
 {
     if (minutes < 120)
-        buf_printf(text, "within %d min", (int)max_i64(minutes, 1));
+        snprintf(out, TIME_TEXT, "%d min", (int)max_i64(minutes, 1));
     else if (minutes < 72 * 60)
-        buf_printf(text, "within %d h", (int)(minutes / 60));
+        snprintf(out, TIME_TEXT, "%d h", (int)(minutes / 60));
     else
-        buf_printf(text, "within %d d", (int)(minutes / 60 / 24));
+        snprintf(out, TIME_TEXT, "%d d", (int)(minutes / 60 / 24));
+    return out;
 }
 
 /* ---- which topic will be refused ---- */
@@ -220,15 +225,19 @@ static void report_refusal(struct disk_forecast *f)
     /* On a fuller disk the store has counted, also the waiting messages and the replicas' disks. */
     room = min_i64(room - sums.bytes, store_room(f->b->store));
     const struct pile *p = pile_refused_first(sums.items, sums.count, room, &ms);
+    if (p && !refused_topics_admit(f->b->refused, p->topic, &(struct refusal){0})) /* that has its own finding */
+        p = NULL;
     if (p) {
-        buf_printf(&text, "topic %.*s ", STR_ARG(p->topic));
-        add_time(&text, ms / 60000);
+        const char *time = time_text(ms / 60000, (char[TIME_TEXT]){0});
         if (p->has_retention && p->unread < p->bytes / 2)
-            buf_printf(&text, "; its retention keeps %s", size_text(p->bytes, size));
+            buf_printf(&text, "topic %.*s within %s; its retention keeps %s", STR_ARG(p->topic), time,
+                       size_text(p->bytes, size));
         else if (p->group.len)
-            buf_printf(&text, "; group %.*s holds most of it: %s", STR_ARG(p->group), size_text(p->group_bytes, size));
+            buf_printf(&text, "topic %.*s within %s; group %.*s holds most of it: %s", STR_ARG(p->topic), time,
+                       STR_ARG(p->group), size_text(p->group_bytes, size));
         else
-            buf_printf(&text, "; no group reads its %s", size_text(p->unread, size));
+            buf_printf(&text, "topic %.*s within %s; no group reads its %s", STR_ARG(p->topic), time,
+                       size_text(p->unread, size));
     }
     set_trouble(f, TROUBLE_TOPIC_WILL_BE_REFUSED, p != NULL, &text);
     arena_free(&sums.arena);
@@ -257,7 +266,7 @@ static void report_causes(struct disk_forecast *f, const struct log_growth *logs
     bool purge_helps = name_largest(&purgeable, total, &text) && others == 0;
     set_trouble(f, TROUBLE_DISK_LARGE_TOPICS, purge_helps, &text);
 
-    add_time(&text, minutes);
+    buf_printf(&text, "within %s", time_text(minutes, (char[TIME_TEXT]){0}));
     buf_printf(&text, "; growing: ");
     (void)sample_logs(logs, now, GROWTH_PRESENT_MS, &growing);
     (void)name_largest(&growing, 0, &text);
