@@ -731,9 +731,11 @@ def lag_and_modes(east, west):
         east.admin(f"setConsumeMode -c DefaultCluster -t orders -g billing -m {mode} -q {share}")
         until(lambda: west.modes() == east.modes() != {}, 30, f"the mode {mode} follows")
     until(lambda: west.offset("orders", "billing") == 2, 20, "the offset is handed over")
-    assert printed(f"groups -n {west.names}")["groups"] == [dict(group="billing", clientCount=1, lag=3, topics=["orders"], rate=None, paused=False)]
+    billing = dict(group="billing", clientCount=1, lag=3, topics=["orders"], rate=None, paused=False, overdueBytes=0)
+    assert printed(f"groups -n {west.names}")["groups"] == [billing]
     east.end()
-    assert printed(f"groups -n {west.names}")["groups"] == [dict(group="billing", clientCount=0, lag=None, topics=["orders"], rate=None, paused=False)]
+    billing = dict(group="billing", clientCount=0, lag=None, topics=["orders"], rate=None, paused=False, overdueBytes=None)
+    assert printed(f"groups -n {west.names}")["groups"] == [billing]
 
 
 def standby_groups(east, west):
