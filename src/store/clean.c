@@ -95,14 +95,19 @@ int64_t clean_share_capacity(const struct clean_rules *rules, const struct clean
     return (int64_t)((double)state->share * rules->share_forcibly);
 }
 
-bool clean_may_refuse(const struct clean_rules *rules, const struct clean_state *state)
+static bool may_refuse(int64_t stored, int64_t capacity, bool all_wait)
+{
+    return room_may_refuse(stored, capacity - (all_wait ? stored : 0));
+}
+
+bool clean_may_refuse(const struct clean_rules *rules, const struct clean_state *state, bool all_wait)
 {
     if (state->size <= 0)
         return false;
     int64_t in_share = (int64_t)((double)state->share * state->share_ratio);
-    if (state->share && room_may_refuse(in_share + state->coming, clean_share_capacity(rules, state)))
+    if (state->share && may_refuse(in_share + state->coming, clean_share_capacity(rules, state), all_wait))
         return true;
-    return state->replica_is_full || room_may_refuse(state->stored + state->coming, clean_capacity(rules, state));
+    return state->replica_is_full || may_refuse(state->stored + state->coming, clean_capacity(rules, state), all_wait);
 }
 
 int64_t clean_soon_needed(const struct clean_rules *rules, const struct clean_state *state)

@@ -64,8 +64,9 @@ int64_t clean_headroom(const struct clean_rules *rules, const struct clean_state
 /* These return the bytes that protected messages may take of the disk, and of the broker's share (room_rule.h). */
 int64_t clean_capacity(const struct clean_rules *rules, const struct clean_state *state);
 int64_t clean_share_capacity(const struct clean_rules *rules, const struct clean_state *state);
-/* Returns whether so much is stored that a topic may have to be refused in the next seconds. */
-bool clean_may_refuse(const struct clean_rules *rules, const struct clean_state *state);
+/* Returns whether so much is stored that a topic may have to be refused in the next seconds. all_wait: even if that takes a
+ * log full of waiting messages. */
+bool clean_may_refuse(const struct clean_rules *rules, const struct clean_state *state, bool all_wait);
 /* Returns how many bytes have to be freed in the next seconds, as the logs grow. */
 int64_t clean_soon_needed(const struct clean_rules *rules, const struct clean_state *state);
 /* Returns whether messages have to be refused. makes_room: cleaning is about to free some space. */

@@ -24,6 +24,7 @@ struct cleaner {
     int64_t cleared;    /* the highest answer since is_urgent was set */
     int64_t held_end;   /* end of the log file in which messages were waiting at the last answer */
     bool is_counted;    /* the disk is so full that a topic may have to be refused */
+    bool is_watched;    /* that is likely enough to count every second, and not only in regular rounds */
     uint64_t needs_met; /* the value of `needs` when the disk last had room, or nothing was left to delete */
     int64_t no_space_usable,
         no_space_until;    /* the last copies did not fit into so much; monotonic time of the next try */

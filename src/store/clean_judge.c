@@ -65,7 +65,7 @@ static int64_t room_in_share(const struct census *c, const struct clean_rules *r
         return ROOM_UNLIMITED;
     int64_t room = clean_share_capacity(rules, state);
     for (struct map_slot *slot = NULL; (slot = map_next(&c->topics, slot));)
-        room -= holding_protected(slot->value);
+        room -= holding_needs(slot->value);
     return room;
 }
 
@@ -89,7 +89,7 @@ static struct room_verdict judge_with(struct disk_member *own, struct census *c,
     }
     map_free(&own->judged, free);
     own->judged = all.topics;
-    own->room = own->census.offsets == OFFSETS_KNOWN ? min_i64(v.room, in_share) : ROOM_UNLIMITED;
+    own->room = own->census.offsets == OFFSETS_KNOWN && v.is_near ? min_i64(v.room, in_share) : ROOM_UNLIMITED;
     pthread_mutex_unlock(&own->disk->judging);
     return v;
 }

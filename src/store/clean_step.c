@@ -316,7 +316,8 @@ static void measure(struct cleaning_round *r)
     r->state.was_full = atomic_load(&r->s->flags) & STORE_DISK_FULL;
     c->is_urgent = clean_lacks_room(&r->rules, &r->state) || clean_soon_needed(&r->rules, &r->state) > 0;
     bool was_counted = c->is_counted;
-    c->is_counted = c->is_urgent || clean_may_refuse(&r->rules, &r->state);
+    c->is_watched = c->is_urgent || clean_may_refuse(&r->rules, &r->state, false) || store_room(r->s) != ROOM_UNLIMITED;
+    c->is_counted = c->is_urgent || clean_may_refuse(&r->rules, &r->state, true);
     if (c->is_counted && !was_counted) /* a verdict needs the counts of all stores on the disk */
         clean_disk_wake(r->s);
     c->cleared = c->is_urgent ? max_i64(c->cleared, r->needed_from) : 0;
@@ -464,7 +465,7 @@ void clean_step(struct store *s)
     int64_t answer = atomic_exchange(&s->cleaner.answer, 0);
     struct cleaning_round r = {s, .is_regular = interval_is_over(s), .answered = answer > 0, .needed_from = answer - 1};
     bool writes_fail = clog_problem(s->log) || s->flags & (STORE_QUEUE_ERROR | STORE_INDEX_ERROR);
-    bool is_watched = clean_disk_is_due(s) || s->cleaner.is_counted || writes_fail;
+    bool is_watched = clean_disk_is_due(s) || s->cleaner.is_watched || writes_fail;
     if (!is_watched && !r.is_regular && !r.answered)
         return;
     r.rules = rules_now(s, &when);

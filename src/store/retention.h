@@ -34,8 +34,8 @@ struct retention_events {
 
 /* ---- room, as of the last census ---- */
 
-/* Returns the bytes that are left for protected messages, which may be less than 0. ROOM_UNLIMITED: the disk is too empty to
- * refuse any topic, or it is not known what is read. */
+/* Returns the bytes that are left for protected messages, which may be less than 0. ROOM_UNLIMITED: no topic is near
+ * its refusal, or it is not known what is read. */
 int64_t store_room(struct store *s);
 /* Takes the store_room of a replica in sync. The least one counts for some seconds. */
 void store_note_replica_room(struct store *s, int64_t room);

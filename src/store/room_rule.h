@@ -5,6 +5,8 @@
  *
  * A topic is refused while its unread messages take more than eight times the room that is left. When no room is left, the
  * read messages within its own retention count too.
+ *
+ * Waiting messages take room twice, because their delivery writes them again before the first copy can go.
  */
 #ifndef CROCKET_STORE_ROOM_RULE_H
 #define CROCKET_STORE_ROOM_RULE_H
@@ -43,6 +45,11 @@ static inline int64_t holding_protected(const struct holding *t)
     return holding_owed(t) + t->promised;
 }
 
+static inline int64_t holding_needs(const struct holding *t)
+{
+    return holding_protected(t) + t->waiting;
+}
+
 /* In bytes. */
 struct room_disk {
     int64_t size;
@@ -53,6 +60,7 @@ struct room_disk {
 
 struct room_verdict {
     int64_t room;      /* what would be left of this disk's capacity if only protected messages stayed */
+    bool is_near;      /* a topic is refused, or would be with half of the room */
     bool is_exhausted; /* too little is read to make room */
     bool keeps_small;  /* small topics keep their read messages even if a new log file needs room */
 };
