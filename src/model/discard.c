@@ -251,7 +251,10 @@ void discard_record_describe(const struct discard_record *r, struct buf *out)
         buf_printf(out, "%lld ", (long long)r->count);
     if (d->kind != DISCARD_PLAIN)
         buf_printf(out, "%s ", kinds[d->kind]);
-    buf_printf(out, "%smessage%s", r->count || d->kind != DISCARD_PLAIN ? "" : "any unread ", r->count == 1 ? "" : "s");
+    if (r->count || d->kind != DISCARD_PLAIN)
+        buf_printf(out, "message%s", r->count == 1 ? "" : "s");
+    else
+        buf_printf(out, discard_is_routine(r) ? "the read messages" : "any unread messages");
     if (d->real_topic.len && !str_eq(d->real_topic, d->topic))
         buf_printf(out, " to topic %.*s, waiting in %.*s", STR_ARG(d->real_topic), STR_ARG(d->topic));
     else if (d->topic.len)

@@ -26,7 +26,7 @@ def queries_of_where():
 
 def log_has_expired():
     crocket("admin deleteExpiredCommitLog -c DefaultCluster")
-    return "between the log offsets 0 and" in crocket("admin listDiscards").stdout
+    return "the read messages between the log offsets 0 and" in crocket("admin listDiscards").stdout
 
 
 def take_copies_away():
