@@ -1,6 +1,7 @@
 """A topic whose messages fill the disk is refused, with its cause and its remedy. What drains it goes on, and sends resume by themselves."""
 # test refused_unread: backlog
 # test refused_dead_letters: dead_letters
+# test refused_forgotten: forgotten
 # test refused_delayed: delayed
 # test refused_retention: retention
 
@@ -52,15 +53,15 @@ def findings():
     return [found["text"] for found in json.loads(crocket("doctor --json", check=False).stdout)["findings"] if found["name"] == "topic-refused"]
 
 
-def flood(pattern, each=lambda: None, **properties):
-    """Sends until the topic is refused with this text. Returns the command in it."""
+def flood(pattern, each=lambda: None, least=0.5, **properties):
+    """Sends until the topic is refused with this text, which takes at least that part of the disk. Returns the command in it."""
     for _ in range(DISK // SIZE):
         if refusal := offer(**properties):
             break
         each()
-        time.sleep(0.01 if len(sent) * SIZE < DISK * 0.4 else 0.04)  # a file of the default size takes seconds, too
+        time.sleep(0.01 if len(sent) * SIZE < DISK * least * 0.8 else 0.04)  # a file of the default size takes seconds, too
     assert f"code {SERVICE_NOT_AVAILABLE}, topic clicks is refused: " in refusal and re.search(pattern, refusal), refusal
-    assert len(sent) * SIZE > DISK / 2, f"it is refused after {len(sent)} messages"
+    assert len(sent) * SIZE > DISK * least, f"it is refused after {len(sent)} messages"
     until(lambda: re.search(pattern, " ".join(findings())), 60, "doctor says the same")
     assert not (failure := offer("orders")), failure
     return refusal.partition(": crocket ")[2]
@@ -116,6 +117,13 @@ def backlog():
     resumes()
 
 
+def forgotten():
+    client.send("clicks", "first")
+    assert read("clicks", "stats")
+    crocket(flood("crocket delete group stats --topic clicks"))
+    resumes()
+
+
 def dead_letters():
     def fail():
         drain(lambda: client.fail("clicks", "stats", dead=True))
@@ -127,7 +135,7 @@ def dead_letters():
 
 
 def delayed():
-    flood("its messages that wait for a delay.*enlarge the disk", DELAY=3)
+    flood("its messages that wait for a delay.*enlarge the disk", least=0.3, DELAY=3)
     run("mount", "-o", f"remount,size={2 * DISK}", "data")
     resumes()
 

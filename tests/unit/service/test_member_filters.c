@@ -436,8 +436,8 @@ static void the_blocker_names_both_members(void **state)
     const struct blocker is = queue_blocker(bare.b, G, q, STR_NULL, &a);
     assert_true(is.ms >= BLOCKED_MS);
     assert_int_equal(is.offset, 1);
-    assert_string_equal(is.consumer.ptr, "old ('a')");
-    assert_string_equal(is.wanted_by.ptr, "new ('a || b')");
+    assert_true(str_eqz(is.consumer, "old ('a')"));
+    assert_true(str_eqz(is.wanted_by, "new ('a || b')"));
     /* The first message is not committed, and would be skipped with it. */
     assert_false(blocker_skip(bare.b, &bare_caller, &(struct skip_args){G, T, 0, 1, is.id}, &a, &skipped, &no));
     expect_pull("new", 1, "b a", 3);

@@ -426,7 +426,8 @@ def waiting(run: Run, **delay: int) -> None:
     run.take("popped", lambda: client.receive("popped", "g-popped", WAIT_S))
     run.take("retried", lambda: (client.send_back(one, "g-retried", WAIT_LEVEL) or one for one in client.consume("retried", "g-retried")))
     if delay:
-        run.write(0.8 * DISK, clicks=60, timed=1, delayed=1)
+        run.pace = Pace(files_per_s=WAITING_FILES_PER_S)
+        run.write(0.5 * DISK, clicks=60, timed=1, delayed=1)
         run.check_refusals("wait for a delay")
         write_behind(run)
     else:
