@@ -632,7 +632,7 @@ static void consumers_with_different_subscriptions(void **state)
     assert_string_equal(
         DOCTOR(differ),
         "1 the consumers of group shop have different subscriptions, so messages are held up or missed: topic T: "
-        "a by client 1, b by client 2: Use a separate consumer group for each subscription. From 0.7.0 on, a queue "
+        "a by client 1, b by client 2: Use a separate consumer group for each subscription. A queue "
         "waits at a message that only another member wants\n");
 }
 
