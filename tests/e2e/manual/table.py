@@ -121,6 +121,9 @@ WHEN = {
     ("docs/tutorial.md", "grep order-3"): "billed order-3 placed paid",
     ("docs/tutorial.md", "kill -9"): "is_ready_to_fail order-42",
     ("docs/tutorial.md", "grep order-42"): "billed order-42 placed paid",
+    ("docs/consumer-groups.md", "crocket delete group GROUP"): "crocket send TOPIC -m hello; crocket consume TOPIC -g GROUP --count 1",
+    ("docs/consumer-groups.md", "crocket delete group 'cache-*'"): "crocket create group cache-1",
+    ("docs/command-line.md", "crocket delete group 'cache-*'"): "crocket create group cache-1",
     ("docs/command-line.md", "crocket consume"): "crocket send orders -m hello",
 }
 
@@ -131,6 +134,7 @@ ROLES = "needs several machines; e2e:machines, e2e:controller"
 README = "builds or downloads; e2e:readme runs it"
 AWS = "needs an account; ./dev check cloud"
 KUBERNETES = "needs a cluster; ./dev test kubernetes"
+UNDECIDED = "needs the id of an open transaction; program/undecided_transactions"
 LEFT_OUT = {
     ("README.md", "./dev run"): README,
     ("README.md", "./dev test"): "CI runs it",
@@ -154,6 +158,8 @@ LEFT_OUT = {
     ("docs/maintenance.md", "crocket admin switchMaster -m"): ROLES,
     ("docs/maintenance.md", "sudo -u crocket crocket server"): "needs lost machines; program/lost_majority",
     ("docs/consumer-groups.md", "crocket skip"): "needs a queue that has been blocked for a minute",
+    ("docs/durability.md", "crocket admin commitTransaction"): UNDECIDED,
+    ("docs/durability.md", "crocket admin rollbackTransaction"): UNDECIDED,
     ("docs/grpc.md", "example"): "e2e:sdk, with this SDK",
     ("docs/grpc.md", "pip install"): "downloads; e2e:sdk installs it",
     ("docs/install.md", "docker"): "needs a Docker engine; ./dev check docker",

@@ -3,6 +3,7 @@ retention, and the audit finds those. A server deletes nothing in its first minu
 """
 # label: patient
 
+import re
 from pathlib import Path
 
 from harness.machines import until
@@ -35,7 +36,7 @@ last = max(Path("west/commitlog").glob("0*"))
 west.send(1, 800, "ord_hole", width=4000)
 west.gets(1, 800, "ord_hole")
 until(lambda: not last.exists(), 120, "the log expires")
-assert "hole:" not in (text := status()) and "unread:" not in text, text
+assert not re.search("^(hole|unread):", text := status(), re.M), text
 
 for topic in "ord_hole", "ord_gone", "orders":
     crocket(f"set topic {topic} --retention 1s -n {west}")

@@ -3,7 +3,7 @@
 
 
 from harness.regions import await_copied, east, mirror, west
-from harness.servers import CROCKET, release, says, servers, will_say
+from harness.servers import CROCKET, printed, release, says, servers, will_say
 
 OLDER = release("CROCKET_OLDER")
 last = 0
@@ -37,7 +37,8 @@ for name, start in ("west", west.start), ("mirror", mirror):
     there_and_back(OLDER)
     there_and_back(CROCKET)
 will_say("^orders +0.0 +0 +copy +passes", f"top -n {west} --once")
-says(r"^Nothing found|\Anote +a power failure.*\n.*\n\Z", f"doctor -n {east}")  # 0.6.0 does not wait for the disk
+findings = printed(f"doctor -n {east}")["findings"]
+assert {found["name"] for found in findings} <= {"flush-unsafe"}, findings  # 0.6.0 does not wait for the disk
 servers["east"].end()
 east.start()
 there_and_back(OLDER)
