@@ -65,7 +65,7 @@ static int64_t room_in_share(const struct census *c, const struct clean_rules *r
         return ROOM_UNLIMITED;
     int64_t room = clean_share_capacity(rules, state);
     for (struct map_slot *slot = NULL; (slot = map_next(&c->topics, slot));)
-        room -= holding_needs(slot->value);
+        room -= holding_protected(slot->value);
     return room;
 }
 

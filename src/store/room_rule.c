@@ -56,7 +56,7 @@ struct room_verdict room_judge(struct holding **topics, size_t n, const struct r
     int64_t freeable = disk->spare, waiting = 0;
     for (size_t i = 0; i < n; i++) {
         assert(topics[i]->freeable <= topics[i]->read);
-        v.room -= holding_needs(topics[i]);
+        v.room -= holding_protected(topics[i]);
         freeable += topics[i]->freeable;
         waiting += topics[i]->waiting;
     }
@@ -64,8 +64,9 @@ struct room_verdict room_judge(struct holding **topics, size_t n, const struct r
     int64_t room = min_i64(v.room, disk->other_room);
     for (size_t i = 0; i < n; i++) {
         int64_t bytes = room > 0 ? holding_owed(topics[i]) : holding_protected(topics[i]);
-        topics[i]->is_refused = takes_too_much(bytes, room) && bytes > disk->size / HARMLESS_PARTS;
-        v.is_near |= takes_too_much(holding_protected(topics[i]), room / 2);
+        int64_t own_room = max_i64(room, 0) - topics[i]->waiting;
+        topics[i]->is_refused = takes_too_much(bytes, own_room) && bytes > disk->size / HARMLESS_PARTS;
+        v.is_near |= takes_too_much(holding_protected(topics[i]), own_room / 2);
     }
 
     int64_t of_large = freeable - mark_small(topics, n, disk->size / 100);

@@ -6,7 +6,7 @@
  * A topic is refused while its unread messages take more than eight times the room that is left. When no room is left, the
  * read messages within its own retention count too.
  *
- * Waiting messages take room twice, because their delivery writes them again before the first copy can go.
+ * A topic's waiting messages take its room twice, because their delivery writes them again before the first copy can go.
  */
 #ifndef CROCKET_STORE_ROOM_RULE_H
 #define CROCKET_STORE_ROOM_RULE_H
@@ -43,11 +43,6 @@ static inline int64_t holding_owed(const struct holding *t)
 static inline int64_t holding_protected(const struct holding *t)
 {
     return holding_owed(t) + t->promised;
-}
-
-static inline int64_t holding_needs(const struct holding *t)
-{
-    return holding_protected(t) + t->waiting;
 }
 
 /* In bytes. */

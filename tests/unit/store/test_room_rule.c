@@ -339,6 +339,7 @@ static void the_limits_are_as_documented(void **state)
     assert_true(is_refused((struct holding){.unread = 3}, (struct holding){.unread = 880}));
     assert_false(is_refused((struct holding){.waiting = 400}, (struct holding){0}));
     assert_true(is_refused((struct holding){.waiting = 401}, (struct holding){0}));
+    assert_false(is_refused((struct holding){.promised = 30}, (struct holding){.waiting = 450}));
     assert_false(room_may_refuse(755, 850));
     assert_true(room_may_refuse(756, 850));
     assert_false(room_may_refuse(756, INT64_MAX));
