@@ -423,6 +423,7 @@ static void copy_log(int64_t to)
     buf_add(&bytes, log.map, log.len);
     store_range_release(&log);
     assert_int_equal(broker_copy_log(slave.b, at, buf_str(&bytes), true, &err), to - at);
+    assert_true(store_wait_flushed(slave.b->store, to));
     buf_free(&bytes);
 }
 

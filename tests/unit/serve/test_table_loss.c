@@ -74,6 +74,7 @@ static void copy_log(void)
         assert_int_equal(broker_copy_log(slave.b, at, buf_str(&log), true, &err), log.len);
     }
     buf_free(&log);
+    assert_true(store_wait_flushed(slave.b->store, store_log_end(slave.b->store)));
 }
 
 /* Returns whether the log had reached all pages. */
