@@ -47,7 +47,8 @@ says("nothing was changed.*--accept unread:orders", f"mirror switch --to {west} 
 mirror()
 will_say("^ord_hole +back +0 +0.0 +0 +the copy lacks", status)
 says("nothing was changed.*--accept hole:ord_hole", f"mirror switch --to {east} --topics ord_hole --accept hole:orders,unread:ord_hole")
-says("is the primary region of 2 topics", f"mirror switch --to {east} --accept hole:ord_hole,hole:ord_gone")
+# Only west has the short retention, so that east keeps what it has.
+says("is the primary region of 2 topics", f"mirror switch --to {east} --accept hole:ord_hole,hole:ord_gone,settings:ord_hole,settings:ord_gone")
 east.send(21, 24, "ord_gone")
 says("^24 different, 24 in all", east.stored("ord_gone"))
-await_copied("ord_gone")
+will_say("^ord_gone +forward +0 +0.0 +0 +expire.after is not set in the primary region and 1 in the copy *$", status)
