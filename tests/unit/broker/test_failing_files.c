@@ -12,7 +12,8 @@
 
 static int setup_small_log(void **state)
 {
-    start_broker((const char *const[]){"mappedFileSizeCommitLog", "4194304", NULL});
+    /* Synchronous flush writes zeros ahead of the log's end, which would make a file long again after it was cut short. */
+    start_broker((const char *const[]){"mappedFileSizeCommitLog", "4194304", "flushDiskType", "ASYNC_FLUSH", NULL});
     return 0;
 }
 
