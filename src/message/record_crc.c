@@ -1,5 +1,5 @@
 /*
- * The optional CRC of a whole record: Java's property __CRC32#, always the last one. 20 bytes:
+ * The CRC of a whole record: Java's property __CRC32#, always the last one. 20 bytes:
  *    0  "__CRC32#" 0x01
  *    9  ten decimal digits of the CRC over everything before, lowest digit first
  *   19  0x02
@@ -10,7 +10,10 @@
 
 enum { NAME_SIZE = sizeof MSG_PROP_CRC32 - 1, DIGITS = 10, NAME_END = 1, PAIR_END = 2 };
 
-enum { LIKE_ONE = MSG_RECORD_CRC_SIZE - 2 };
+enum {
+    LIKE_ONE = MSG_RECORD_CRC_SIZE - 2,
+    JOIN_FROM = 4096, /* reading a smaller body again is cheaper than joining CRCs */
+};
 
 /* Returns how many of the 20 bytes at p match the format of the property; *crc is its value if all do. */
 static int parse(const char *p, uint64_t *crc)
@@ -38,6 +41,13 @@ struct str msg_properties_own(struct str properties)
     return properties;
 }
 
+bool msg_properties_have_stale_crc(struct str properties)
+{
+    struct str own = msg_properties_own(properties);
+    /* Few messages have the name's last character, and that is found much faster. */
+    return own.len && memchr(own.ptr, '#', own.len) && memmem(own.ptr, own.len, MSG_PROP_CRC32, NAME_SIZE);
+}
+
 static bool needs_end(struct str properties)
 {
     return properties.len > 0 && properties.ptr[properties.len - 1] != PAIR_END;
@@ -61,16 +71,35 @@ void msg_record_crc_append(uint8_t *record, struct str properties)
     put_be32(record, (uint32_t)(size + more));
 }
 
-void msg_record_crc_seal(uint8_t *record)
+static void write_property(uint8_t *p, uint32_t crc)
 {
-    uint32_t covered = get_be32(record) - MSG_RECORD_CRC_SIZE, crc = crc32_message(record, covered);
-    uint8_t *p = record + covered;
     memcpy(p, MSG_PROP_CRC32, NAME_SIZE);
     p += NAME_SIZE;
     *p++ = NAME_END;
     for (int i = 0; i < DIGITS; i++, crc /= 10)
         *p++ = (uint8_t)('0' + crc % 10);
     *p = PAIR_END;
+}
+
+void msg_record_crc_seal(uint8_t *record)
+{
+    uint32_t covered = get_be32(record) - MSG_RECORD_CRC_SIZE;
+    write_property(record + covered, crc32_message(record, covered));
+}
+
+void msg_record_crc_seal_new(uint8_t *record, uint32_t body_crc)
+{
+    struct msg_view v;
+    uint32_t size = get_be32(record);
+    if (size < JOIN_FROM || msg_decode(record, size, &v) != MSG_OK) {
+        msg_record_crc_seal(record);
+        return;
+    }
+    uint32_t head = (uint32_t)((const uint8_t *)v.m.body.ptr - record), body = (uint32_t)v.m.body.len;
+    uint32_t tail = size - MSG_RECORD_CRC_SIZE - head - body;
+    uint32_t crc = crc32_ieee_joined(crc32_ieee(record, head), body_crc, body);
+    crc = crc32_ieee_continue(crc, record + head + body, tail);
+    write_property(record + head + body + tail, crc32_masked(crc));
 }
 
 /* Spares most records the parsing: two damaged bytes leave one of three parts of the name intact. */

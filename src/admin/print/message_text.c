@@ -168,8 +168,9 @@ void message_json(struct jw *w, const struct msg_view *v, struct str broker_name
     }
     jw_end_object(w);
     if (!is_utf8(v->m.properties)) { /* the object above cannot have these bytes */
-        for (size_t i = 0; i < v->m.properties.len; i++)
-            buf_printf(&coded, "%02x", (unsigned char)v->m.properties.ptr[i]);
+        struct str own = msg_properties_own(v->m.properties);
+        for (size_t i = 0; i < own.len; i++)
+            buf_printf(&coded, "%02x", (unsigned char)own.ptr[i]);
         jw_kstr(w, "propertiesHex", buf_str(&coded));
         buf_clear(&coded);
     }

@@ -56,7 +56,7 @@ static void stamp(struct timer *t, const struct timer_message *m, int64_t enqueu
     if (m->stamped)
         msg_properties_without(out, m->v.m.properties, replaced, sizeof replaced / sizeof replaced[0]);
     else
-        buf_add_str(out, m->v.m.properties);
+        buf_add_str(out, msg_properties_own(m->v.m.properties));
     msg_properties_end(out);
     msg_property_add_i64(out, STR_LIT(MSG_PROP_TIMER_ENQUEUE_MS), enqueue_ms);
     msg_property_add_i64(out, STR_LIT(MSG_PROP_TIMER_DEQUEUE_MS), clock_wall_ms());

@@ -119,7 +119,7 @@ static void json_message(struct dump_printer *p, const struct msg_view *v, int64
         }
         jw_end_object(&w);
     } else {
-        json_bytes(&w, "properties", "propertiesHex", v->m.properties);
+        json_bytes(&w, "properties", "propertiesHex", msg_properties_own(v->m.properties));
     }
     if (p->body)
         json_bytes(&w, "body", "bodyHex", v->m.body);

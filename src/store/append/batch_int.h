@@ -14,6 +14,8 @@ struct batch_record {
     /* filter_bits are invalid if the topic filters have changed since filter_round. */
     uint32_t filter_bits, filter_round;
     uint32_t keys_end; /* number of `keys` of this record and those before it */
+    uint32_t body_crc; /* the result of msg_encode */
+    bool has_crc;      /* the record ends with room for __CRC32# */
     int64_t tags_code;
     int64_t delay_ms; /* delay of the message, whose tags code becomes store time + delay; negative: not delayed */
 };
@@ -35,6 +37,8 @@ struct batch_put {
     int64_t queue_offset; /* the only one that the first record may get; BATCH_ANY_OFFSET: any */
     enum put_status status;
 };
+
+enum { SPARE_DIGITS = 2 }; /* room kept in the properties for each queue offset to get longer */
 
 /* A queue offset that is decimal text in a record's properties. The offset is only known under the append lock. */
 struct batch_number {
@@ -59,6 +63,7 @@ struct store_batch {
     GROWING(struct batch_put, puts);
     GROWING(struct batch_number, numbers); /* queue offsets in properties, sorted by position in the data */
     struct buf text;                       /* properties of the record that is being added */
+    struct buf fresh;                      /* the same without a stale __CRC32#, before `text` is made of them */
     struct index_key_list keys;            /* for the key index; offsets and times are set under the append lock */
     int64_t *physical;                     /* log offset of each record */
     size_t cap_physical;

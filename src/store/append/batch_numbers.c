@@ -13,10 +13,6 @@
 #include "base/array.h"
 #include "store/append/batch_int.h"
 
-enum {
-    SPARE_DIGITS = 2, /* room kept in the properties for each queue offset to get longer */
-};
-
 static uint32_t digits_of(int64_t n)
 {
     uint32_t digits = 1;
@@ -111,11 +107,23 @@ void batch_release_queues(struct store_batch *b)
     b->retains = false;
 }
 
+/* Left in place, the __CRC32# of another record could become the last property of a later copy, and that would count as
+ * damaged. False: out of memory. */
+static bool drop_stale_crc(struct store_batch *b, struct msg *m)
+{
+    buf_clear(&b->fresh);
+    msg_properties_without(&b->fresh, m->properties, NULL, 0);
+    m->properties = buf_str(&b->fresh);
+    return buf_ok(&b->fresh);
+}
+
 enum put_status batch_numbers_prepare(struct store_batch *b, const struct store_msg *given, struct msg *m)
 {
     size_t first = b->n_numbers;
     enum put_status status = PUT_OK;
     *m = given->m;
+    if (msg_properties_have_stale_crc(m->properties) && !drop_stale_crc(b, m))
+        return PUT_UNKNOWN_ERROR;
     if (given->batch_messages > 0 && (!store_is_queued(m->sys_flag) || !cq_is_batch(given->queue)))
         return PUT_MESSAGE_ILLEGAL;
     if (given->batch_messages > 0) {

@@ -9,6 +9,7 @@ COMMANDS_DATA=$CHECKOUT/tests/harness/data/mqadmin
 
 commands_settings() {
     printf '%s\n' enableLmq=true enableMultiDispatch=true traceTopicEnable=true
+    echo enabledAppendPropCRC=false # Java's default; the record has the sizes and properties of messages
     access_settings | grep MetadataProvider
 }
 

@@ -72,6 +72,12 @@ static bool is_limit_of_checks(struct str key)
     return str_eqz(key, "transactionCheckMax");
 }
 
+/* By default the checksum covers the whole message here. None of the files sets this key. */
+static bool is_checksum(struct str key)
+{
+    return str_eqz(key, "enabledAppendPropCRC");
+}
+
 /* Each key that Java's server shows has the same value; other_here: those that differ, and why. */
 static void compare(const char *name, const struct properties *java, const char *const (*other_here)[2])
 {
@@ -83,7 +89,7 @@ static void compare(const char *name, const struct properties *java, const char 
         const char *const(*other)[2] = other_here;
         while ((*other)[0] && !str_eqz(key, (*other)[0]))
             other++;
-        if ((*other)[0] == NULL && !is_limit_of_pulls(key) && !is_limit_of_checks(key) &&
+        if ((*other)[0] == NULL && !is_limit_of_pulls(key) && !is_limit_of_checks(key) && !is_checksum(key) &&
             !str_eq(value, properties_get(java, key)))
             fail_msg("%s: %.*s is \"%.*s\" here and \"%.*s\" in Java", name, STR_ARG(key), STR_ARG(value),
                      STR_ARG(properties_get(java, key)));

@@ -317,6 +317,31 @@ static void test_record_crc(void **state)
     }
 }
 
+static void the_record_crc_follows_from_that_of_a_large_body(void **state)
+{
+    static uint8_t body[5 << 20], record[sizeof body + 200];
+    for (size_t i = 0; i < sizeof body; i++)
+        body[i] = (uint8_t)(i * 131 + (i >> 11));
+    for (size_t len = 0; len <= sizeof body; len = len * 2 + 1) {
+        struct msg m = {.topic = STR_LIT("T"), .body = str_make(body, len), .properties = STR_LIT("k\1v\2")};
+        struct msg_view v;
+        m.born_host.addr_len = len % 3 ? 4 : 16;
+        m.store_host.addr_len = 4;
+        uint32_t body_crc = msg_encode(record, &m);
+        msg_record_crc_append(record, m.properties);
+        msg_patch(record, 5, 77, 99);
+        msg_record_crc_seal_new(record, body_crc);
+        assert_int_equal(msg_decode(record, sizeof record, &v), MSG_OK);
+        assert_int_equal(msg_record_crc(&v), MSG_RECORD_CRC_OK);
+        if (len < 8192)
+            continue;
+        /* The body is not read again, so a change since msg_encode shows as damage. */
+        record[1000] ^= 1;
+        msg_record_crc_seal_new(record, body_crc);
+        assert_int_equal(msg_record_crc(&v), MSG_RECORD_CRC_WRONG);
+    }
+}
+
 static void hosts_are_written_as_text(void **state)
 {
     char text[64];
@@ -331,6 +356,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_record_crc),
+        cmocka_unit_test(the_record_crc_follows_from_that_of_a_large_body),
         cmocka_unit_test(hosts_are_written_as_text),
         cmocka_unit_test(record_has_the_layout_of_version_1),
         cmocka_unit_test(decode_gives_back_what_was_encoded),

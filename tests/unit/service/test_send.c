@@ -87,7 +87,7 @@ static void copies_are_stored_once(void **state)
     assert_int_equal(bare_count("T", 0), 2);
     struct msg stored = bare_stored("T", 0, 1, &record);
     assert_true(str_eq(stored.body, m.body));
-    assert_true(str_eq(stored.properties, m.properties));
+    assert_true(str_eq(msg_properties_own(stored.properties), m.properties));
     assert_true(str_eqz(stored.topic, "T"));
     assert_int_equal(stored.flag, 5);
     assert_int_equal(stored.born_time, 1234);
@@ -145,7 +145,7 @@ static void messages_of_a_batch_are_stamped_as_single_ones(void **state)
     struct buf body = {0}, single = {0}, record = {0};
     struct sender one = sender("x", "UNIQ_KEY\1ID"), batch = sender("", "");
     bare_expect_sent(&one);
-    struct str stamped = bare_stored("T", 0, 0, &single).properties;
+    struct str stamped = msg_properties_own(bare_stored("T", 0, 0, &single).properties);
     assert_true(msg_property(stamped, STR_LIT("MSG_REGION")).len > 0);
     msg_batch_add(&body, 0, STR_LIT("x"), STR_LIT("UNIQ_KEY\1ID"));
     msg_batch_add(&body, 0, STR_LIT("x"), stamped);
@@ -155,7 +155,7 @@ static void messages_of_a_batch_are_stamped_as_single_ones(void **state)
     batch.args.body = buf_str(&body);
     bare_expect_sent(&batch);
     for (int offset = 1; offset <= 4; offset++)
-        assert_true(str_eq(bare_stored("T", 0, offset, &record).properties, stamped));
+        assert_true(str_eq(msg_properties_own(bare_stored("T", 0, offset, &record).properties), stamped));
     buf_free(&single);
     buf_free(&record);
     buf_free(&body);

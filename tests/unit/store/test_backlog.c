@@ -98,7 +98,7 @@ static uint32_t count_from(int64_t offset, uint32_t max_count)
 
 static void only_the_request_and_the_size_limit_a_read(void **state)
 {
-    fill(1500, 200 - MSG_FIXED_V4 - 1, 0);
+    fill(1500, 200 - MSG_FIXED_V4 - 1 - MSG_RECORD_CRC_SIZE, 0);
     assert_int_equal(count_from(0, 1000), 1000);
     assert_int_equal(count_from(0, ALL), PULL_BYTES / 200);
     f.s->conf.maxTransferCountOnMessageInDisk = 8;

@@ -139,7 +139,8 @@ static void only_what_is_stored_of_a_batch_has_keys(void **state)
     assert_int_equal(keys_in(&f), 3);
     assert_int_equal(find(&f, "T", "a"), 0);
     assert_int_equal(find(&f, "T", "b"), 0);
-    assert_int_equal(find(&f, "T", "c"), store_log_end(f.s) - (int64_t)msg_record_size(&last.m));
+    assert_int_equal(find(&f, "T", "c"),
+                     store_log_end(f.s) - (int64_t)(msg_record_size(&last.m) + msg_record_crc_room(last.m.properties)));
     fixture_free(&f);
 }
 

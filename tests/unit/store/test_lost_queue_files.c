@@ -175,6 +175,7 @@ static void a_wrong_offset_in_the_log_costs_one_message(void **state)
     char path[FS_PATH_SIZE];
     size_t n;
     make(&f, false);
+    f.conf.enabledAppendPropCRC = false; /* no checksum shows the damage of a header */
     fixture_open(&f, false);
     assert_int_equal(store_entries(f.s, store_queue(f.s, STR_LIT("T"), 0, false), 20, &e, 1, &n), READ_FOUND);
     clog_file_path(f.s->log, e.physical_offset, path, sizeof path);

@@ -141,6 +141,7 @@ static void a_gap_within_a_piece_stays_out(void **state)
     buf_add(&bytes, r.map, r.len);
     store_range_release(&r);
     put_be64(bytes.data + at + MSG_POS_QUEUE_OFFSET, 6);
+    msg_record_crc_seal(bytes.data + at);
     assert_int_equal(store_take(b.s, 0, bytes.data, bytes.len, &err), -1);
     assert_non_null(strstr(err.text, "continues with 5"));
     assert_int_equal(store_log_end(b.s), at);

@@ -447,6 +447,7 @@ static int setup(void **state)
     fs = *fs_real();
     f.fs = &fs;
     f.events.other_copy = give;
+    f.conf.enabledAppendPropCRC = false; /* no checksum shows the damage of a header */
     fixture_open(&f, false);
     for (int n = 0; n < MESSAGES; n++) {
         struct put_result r;

@@ -211,6 +211,7 @@ static void test_index_file_that_is_being_created(void **state)
 static void test_damaged_log(void **state)
 {
     struct fixture *f = *state;
+    f->conf.enabledAppendPropCRC = false; /* no checksum shows the damage of a header */
     produce(f, 0, 200);
     size_t n;
     const char *first = "commitlog/00000000000000000000";
