@@ -1,6 +1,7 @@
 """A master and a slave have ten messages, and records are damaged. The argument names the function to run."""
 # test damaged_compaction: compaction
 # test damaged_master: at_master
+# test damaged_properties: outside_body
 # test damaged_replica_away: replica_away
 # test damaged_retained: retained
 # test damaged_slave_alone: slave_alone
@@ -16,10 +17,12 @@ from harness.brokers import FIRST_LOG, await_master, create_topic, spawn_broker,
 from harness.machines import run, until
 from harness.servers import crocket, exits, output, says, servers, will_say
 
+KEYS = dict(enabledAppendPropCRC="false") if sys.argv[1] == "at_master" else {}  # it needs damage that no checksum covers
+
 
 def start(number, **more):
     role = dict(brokerId=number, brokerRole="SLAVE" if number else "ASYNC_MASTER")
-    return spawn_broker(f"data{number}", "trio", 10901 + 10 * number, haSendHeartbeatInterval=500, **role, **more)
+    return spawn_broker(f"data{number}", "trio", 10901 + 10 * number, haSendHeartbeatInterval=500, **KEYS, **role, **more)
 
 
 def bodies(names):
@@ -104,6 +107,23 @@ def at_master():
     assert output("doctor").count("has other messages") == 1, "an intact replica is reported, too"
     differences = run("cmp", "-l", f"data0/{FIRST_LOG}", f"data3/{FIRST_LOG}", check=False).stdout
     assert differences.count("\n") == 1, "the comparison must restore the damaged body, and nothing else"
+
+
+def outside_body():
+    """With the default settings, damage to a property or to the header is mended from a replica, and never delivered."""
+    crocket("send orders --property price=seventeen -m order-priced-body")
+    crocket("send orders -m order-last-body")
+    await_same(0, 1)
+    master.end()
+    log = Path("data0", FIRST_LOG)
+    log.write_bytes(log.read_bytes().replace(b"seventeen", b"sevenueen"))
+    damage(0, 4, -48)  # the time at which it was sent
+    assert len(re.findall("the record of message .* does not match its CRC", output("store check data0"))) == 2
+    start(0)
+    await_topic("orders")
+    got = will_say("order-last-body", "tail orders --from-beginning --end --json")
+    assert "seventeen" in got and "order-4-body" in got and "CRC32" not in got, got
+    await_same(0, 1)
 
 
 def replica_away():
