@@ -15,8 +15,8 @@ enum {
     FADING = 2,
     /* Limit for syncs that no send waits for. Under load a working disk needs seconds for them. */
     BACKGROUND_SYNC_MS = 5000,
-    /* Sends are refused for osPageCacheBusyTimeOutMills before the disk counts as hanging; at least for this long. */
-    REFUSED_LEAST_MS = 1000,
+    /* The disk hangs after twice osPageCacheBusyTimeOutMills, which counts as at least this long. */
+    BUSY_LEAST_MS = 1000,
     /* A disk that hangs along with the master's has to show that before the master counts as slow or hanging. */
     PROBE_MS = 800,
 };
@@ -64,7 +64,7 @@ void store_disk_facts(const struct store *s, struct disk_facts *out)
     const struct disk_watch *w = &s->disk;
     uint32_t flags = atomic_load(&s->flags);
     int64_t busy_ms = s->conf.osPageCacheBusyTimeOutMills;
-    int64_t append_limit = 2 * (busy_ms > REFUSED_LEAST_MS ? busy_ms : REFUSED_LEAST_MS);
+    int64_t append_limit = 2 * (busy_ms > BUSY_LEAST_MS ? busy_ms : BUSY_LEAST_MS);
     int64_t sync_limit = s->sync_flush || append_limit > BACKGROUND_SYNC_MS ? append_limit : BACKGROUND_SYNC_MS;
     *out = (struct disk_facts){.append_ms = disk_timer_running_ms(&w->append),
                                .is_full = (flags & STORE_DISK_FULL) || w->is_full,

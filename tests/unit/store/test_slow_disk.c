@@ -139,12 +139,30 @@ static void a_stall_that_senders_can_wait_out_refuses_nobody(void **state)
     fixture_free(&f);
 }
 
+static void with_synchronous_flush_senders_wait_out_an_append_too(void **state)
+{
+    struct fixture f;
+    make(&f, FLUSH_SYNC);
+    assert_int_equal(fixture_put(&f, "T", 0, 0, NULL), PUT_OK);
+    __atomic_store_n(&stall_append, 1, __ATOMIC_RELEASE);
+    struct sender stalled = {.f = &f, .n = 1};
+    struct thread t = {0};
+    assert_int_equal(thread_start(&t, "stalled", send_stalled, &stalled), 0);
+    AWAIT(disk_timer_running_ms(&f.s->disk.append) > 2 * BUSY_MS);
+    __atomic_store_n(&stall_append, 0, __ATOMIC_RELEASE);
+    assert_int_equal(fixture_put(&f, "T", 0, 2, NULL), PUT_OK);
+    thread_join(&t);
+    assert_int_equal(stalled.status, PUT_OK);
+    fixture_free(&f);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_stalled_append_refuses_the_others_early),
         cmocka_unit_test(a_stalled_sync_refuses_senders_that_would_wait_for_it),
         cmocka_unit_test(a_stall_that_senders_can_wait_out_refuses_nobody),
+        cmocka_unit_test(with_synchronous_flush_senders_wait_out_an_append_too),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
