@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/log.h"
+#include "base/minmax.h"
 #include "os/clock.h"
 #include "store/store_int.h"
 
@@ -14,9 +15,11 @@ enum {
     SETTINGS_RETRY_MS = 200,
 };
 
+/* A sync counts only when its messages are visible, so that a producer that has its answer can read the message. */
 int64_t store_flushed(const struct store *s)
 {
-    return clog_flushed(s->log);
+    int64_t flushed = clog_flushed(s->log); /* first: whoever sees a new sync also sees that it is held back */
+    return min_i64(flushed, atomic_load(&s->flusher.held_at));
 }
 
 int64_t store_last_time(struct store *s)
@@ -133,12 +136,14 @@ static bool publish_some(struct store *s)
     return done == PUBLISH_AT_ONCE;
 }
 
-static void publish(struct store *s, int64_t flushed)
+static void publish(struct store *s)
 {
-    /* Make messages visible before their sends are answered, so that a producer that has its answer can read the
-     * message. */
     while (publish_some(s))
         ;
+}
+
+static void wake_senders(struct store *s, int64_t flushed)
+{
     if (atomic_load(&s->flusher.waiters)) {
         pthread_mutex_lock(&s->flusher.lock);
         pthread_cond_broadcast(&s->flusher.done);
@@ -150,7 +155,8 @@ static void publish(struct store *s, int64_t flushed)
 
 void store_publish(struct store *s)
 {
-    publish(s, -1);
+    publish(s);
+    wake_senders(s, -1);
 }
 
 /* Makes the settings of topics and groups durable: without them messages would be lost after a crash. Call before the
@@ -196,6 +202,7 @@ void flusher_step(struct store *s)
      * anyway, since it answers no sends. */
     if (s->sync_flush && !settings_durable(s) && !store_stopping(s))
         return;
+    atomic_store(&s->flusher.held_at, clog_flushed(s->log));
     int64_t began = clock_mono_ns();
     disk_timer_begin(&s->disk.sync, began / 1000000);
     int r = clog_sync(s->log, target);
@@ -204,6 +211,7 @@ void flusher_step(struct store *s)
     atomic_store_explicit(&s->disk.synced_ms, ended / 1000000, memory_order_relaxed);
     disk_timer_end(&s->disk.sync, ended / 1000000);
     if (r) {
+        atomic_store(&s->flusher.held_at, INT64_MAX);
         if (!store_log_is_lost(s))
             store_die(s, "syncing the commit log failed", -r);
         return;
@@ -211,7 +219,9 @@ void flusher_step(struct store *s)
     pthread_mutex_lock(&s->ckpt_lock);
     s->flushed_time = time;
     pthread_mutex_unlock(&s->ckpt_lock);
-    publish(s, clog_flushed(s->log));
+    publish(s);
+    atomic_store(&s->flusher.held_at, INT64_MAX);
+    wake_senders(s, clog_flushed(s->log));
     /* Last, so that the sends of this sync do not wait for it. */
     sync_mark_set(&s->sync_mark, s->fs, target, confirmed_offset(s));
 }

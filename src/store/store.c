@@ -402,6 +402,7 @@ static int open_once(struct store **out, const struct store_conf *conf, const st
     s->fs = fs;
     s->lock_fd = s->folder_fd = -1;
     s->confirmed = INT64_MAX;
+    s->flusher.held_at = INT64_MAX;
     s->flusher.times.limits = &flush_limits;
     if (events)
         s->events = *events;

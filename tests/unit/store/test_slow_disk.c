@@ -156,6 +156,25 @@ static void with_synchronous_flush_senders_wait_out_an_append_too(void **state)
     fixture_free(&f);
 }
 
+static void no_send_is_answered_before_its_message_is_visible(void **state)
+{
+    struct fixture f;
+    make(&f, FLUSH_SYNC);
+    __atomic_store_n(&stall_sync, 1, __ATOMIC_RELEASE);
+    assert_int_equal(commit_one(&f, 0), PUT_OK);
+    const struct cq *q = store_queue(f.s, STR_LIT("T"), 0, false);
+    int64_t end = store_log_end(f.s);
+    AWAIT(store_flushing_ms(f.s) > 0 || clog_flushed(f.s->log) == end);
+    __atomic_store_n(&stall_sync, 0, __ATOMIC_RELEASE);
+    pthread_mutex_lock(&f.s->append.lock); /* the flusher needs it to make messages visible */
+    AWAIT(clog_flushed(f.s->log) == end);
+    assert_true(store_flushed(f.s) < end || cq_max(q) == 1);
+    pthread_mutex_unlock(&f.s->append.lock);
+    assert_true(store_wait_flushed(f.s, end));
+    assert_int_equal(cq_max(q), 1);
+    fixture_free(&f);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -163,6 +182,7 @@ int main(void)
         cmocka_unit_test(a_stalled_sync_refuses_senders_that_would_wait_for_it),
         cmocka_unit_test(a_stall_that_senders_can_wait_out_refuses_nobody),
         cmocka_unit_test(with_synchronous_flush_senders_wait_out_an_append_too),
+        cmocka_unit_test(no_send_is_answered_before_its_message_is_visible),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
