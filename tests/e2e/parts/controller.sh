@@ -134,15 +134,15 @@ controller_return() {
     check_controller 'the first broker comes back as a replica' sync_set_is '^#SyncStateSetNums.2$'
 }
 
-# own_start NAME PORT DIR [key=value ...]: the same with a broker of ours.
+# own_start NAME PORT DIR [key=value ...]: the same with a broker of ours, on the address OWN_HOST if that is set.
 own_start() {
-    local name=$1 port=$2 dir=$3 setting
+    local name=$1 port=$2 dir=$3 host=${OWN_HOST:-127.0.0.1} setting
     shift 3
     for setting; do
         shift
         set -- "$@" --set "$setting"
     done
-    "$CROCKET" broker -n "$NAMESRV" --listen 127.0.0.1 --advertise 127.0.0.1 --broker-port "$port" --data "$dir/$name" \
+    "$CROCKET" broker -n "$NAMESRV" --listen "$host" --advertise "$host" --broker-port "$port" --data "$dir/$name" \
         --set "brokerName=$E2E_BROKER" --set "brokerClusterName=$E2E_CLUSTER" --set mappedFileSizeCommitLog=67108864 \
         --set enableControllerMode=true --set "controllerAddr=127.0.0.1:$((NAMESRV_PORT + 2))" "$@" >>"$dir/$name.log" 2>&1 &
     remember_pid $!

@@ -105,12 +105,36 @@ legacy_member() {
     $start "$@"
 }
 
+legacy_is_refused() {
+    "$CROCKET" admin sendMessage -n "$NAMESRV" -t controllertopic -p alone 2>&1 | grep -q 'in-sync replicas is not enough: 1 of 2'
+}
+
+# Under Java's controller, too, three brokers of ours need a majority without being told so.
+legacy_majority() {
+    local name="legacy: Java's controller, three brokers:" dir=$E2E_WORK/majority a=$((NAMESRV_PORT + 3)) CONTROLLER_PORTS=2
+    local often=syncBrokerMetadataPeriod=500
+    mkdir -p "$dir"
+    "$CROCKET" namesrv --listen 127.0.0.1 --namesrv-port "$NAMESRV_PORT" --data "$dir/namesrv" >"$dir/namesrv.log" 2>&1 &
+    remember_pid $!
+    controller_start oracle 0 "$dir"
+    own_start a $a "$dir" $often
+    step "$name one becomes master" wait_until 120 own_sync_set_is "^#MasterAddr.*:$a\$" || return
+    own_start b $((NAMESRV_PORT + 7)) "$dir" $often
+    OWN_HOST=127.0.0.2 own_start c $a "$dir" $often
+    step "$name all get in sync" wait_until 120 own_sync_set_is '^#SyncStateSetNums.3$' || return
+    step "$name they take messages" wait_until 60 can_send controllertopic before || return
+    end_of "$dir/b"
+    step "$name two take messages" wait_until 60 can_send controllertopic after || return
+    end_of "$dir/c"
+    step "$name one alone refuses them" wait_until 60 legacy_is_refused
+}
+
 part_legacy() {
     local run
     [ "$1" = crocket ] || return 0
     with_rocketmq "$ROCKETMQ_NEWEST" build_java
     for run in 'legacy_pair crocket oracle' 'legacy_pair oracle crocket' legacy_brokers 'legacy_group oracle crocket crocket' \
-        'legacy_group crocket oracle crocket' 'legacy_group crocket crocket oracle'; do
+        'legacy_group crocket oracle crocket' 'legacy_group crocket crocket oracle' legacy_majority; do
         # shellcheck disable=SC2086
         with_rocketmq "$ROCKETMQ_NEWEST" $run
         kill_leftovers
