@@ -39,7 +39,7 @@ def add_options(parser):
     parser.add_argument("--fault", action="append", choices=FAULTS, metavar="NAME", help="only this one of those below; may be repeated")
     parser.add_argument("--longest-ms", type=number_in(1, 60000), default=8000, help="of a fault (default 8000)")
     parser.add_argument("--async", dest="is_async", action="store_true", help="asynchronous flush (default: synchronous)")
-    parser.add_argument("--defaults", action="store_true", help="with default settings, which implies --async")
+    parser.add_argument("--defaults", action="store_true", help="without the settings that shorten the waits")
     parser.add_argument("--results", default="build/cluster.results", metavar="FILE", help='where the results of all runs add up; "": nowhere')
     parser.add_argument("--keep", action="store_true", help="keep the data when all is good too")
     parser.add_argument("--set", action="append", default=[], metavar="KEY=VALUE", help="a setting of the servers; may be repeated")
@@ -81,7 +81,7 @@ class Load:
 
 class Campaign(Peers):
     def __init__(self, options):
-        settings = () if options.defaults else (*SETTINGS, *["flushDiskType=ASYNC_FLUSH"] * options.is_async)
+        settings = (*(() if options.defaults else SETTINGS), *["flushDiskType=ASYNC_FLUSH"] * options.is_async)
         super().__init__(options, OPERATORS, *settings, *options.set)
         self.wishes, self.dice = options, random.Random(options.seed)
         self.lacks = {SYNC} if options.is_async else set()
@@ -187,7 +187,6 @@ def add_result(path, good, figures):
 
 
 def run(options):
-    options.is_async |= options.defaults
     print(f"seed {options.seed}, {'a' * options.is_async}synchronous flush", flush=True)
     signal.alarm((options.cycles + 3) * CYCLE_MAX_S)  # it does end, and the servers end with it
     try:
