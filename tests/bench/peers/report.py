@@ -38,6 +38,7 @@ MANUAL: dict[int, Rows] = {
 }
 # The rows of README.md: what it says, the replicas, the work, and the contenders of Crocket and of the other broker.
 HEADLINES = (
+    ("Sending with `SYNC_FLUSH`, and each client's default settings", 3, "window", "default", "kafka"),
     ("Sending with `ASYNC_FLUSH`, and each client's default settings", 3, "window", *BOTH),
     ("Sending with `ASYNC_FLUSH`, and Kafka tuned for large batches", 3, "window", "crocket", "kafka-tuned"),
     ("Sending with `ASYNC_FLUSH`, 128 messages at a time, each in its own request", 1, "many", "generator", "rocketmq"),

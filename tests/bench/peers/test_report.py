@@ -165,7 +165,7 @@ class Manual(unittest.TestCase):
         _head, *rows = tables_of(self.checkout / "README.md")["Messages per second"]
         expected = []
         for title, replicas, work, *pair in report.HEADLINES:
-            block = report.capital(report.block_title(work, pair[0]))
+            block = report.capital(report.block_title(work, report.reference(pair[0], work)))
             ours, theirs = (cells[replicas, block, "Messages/s", report.NAMES[one]] for one in pair)
             expected.append([title, str(replicas), ours, f"{'RocketMQ' if 'rocketmq' in pair else 'Kafka'}: {theirs}"])
         self.assertEqual(rows, expected)
