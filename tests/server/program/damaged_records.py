@@ -113,6 +113,8 @@ def outside_body():
     """With the default settings, damage to a property or to the header is mended from a replica, and never delivered."""
     crocket("send orders --property price=seventeen -m order-priced-body")
     crocket("send orders -m order-last-body")
+    intact = will_say("order-last-body", "tail orders --from-beginning --end --json")
+    assert "seventeen" in intact and "CRC32" not in intact, intact
     await_same(0, 1)
     master.end()
     log = Path("data0", FIRST_LOG)
@@ -120,9 +122,9 @@ def outside_body():
     damage(0, 4, -48)  # the time at which it was sent
     assert len(re.findall("the record of message .* does not match its CRC", output("store check data0"))) == 2
     start(0)
-    await_topic("orders")
+    will_say("127.0.0.1:10901", "admin topicRoute -t orders")  # until then the slave would be read
     got = will_say("order-last-body", "tail orders --from-beginning --end --json")
-    assert "seventeen" in got and "order-4-body" in got and "CRC32" not in got, got
+    assert re.findall("^{.*", got, re.M) == re.findall("^{.*", intact, re.M), got
     await_same(0, 1)
 
 
