@@ -88,7 +88,7 @@ static void take(struct member_filters *m, const struct json *filters)
     }
 }
 
-void filter_record_load(struct member_filters *m)
+static void read_last(struct member_filters *m)
 {
     struct cq *q = store_queue(m->b->store, STR_LIT(FILTER_TOPIC), 0, false);
     struct buf record = {0};
@@ -110,4 +110,11 @@ void filter_record_load(struct member_filters *m)
     pthread_mutex_unlock(&m->lock);
     arena_free(&a);
     buf_free(&record);
+}
+
+/* In this order, because a mark is needless if the record has its filter. */
+void filter_record_load(struct member_filters *m)
+{
+    read_last(m);
+    member_filters_await_former(m);
 }

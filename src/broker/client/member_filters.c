@@ -71,15 +71,20 @@ void member_filters_free(struct member_filters *m)
 
 /* ---- finding ---- */
 
-static struct str topic_key(char key[KEY_MAX], const struct group *g, struct str topic)
+static struct str topic_key(char key[KEY_MAX], struct str group, struct str topic)
 {
-    return str_pair(key, KEY_MAX, g->name, '\0', topic);
+    return str_pair(key, KEY_MAX, group, '\0', topic);
+}
+
+struct topic_filters *filters_of(const struct member_filters *m, struct str group, struct str topic)
+{
+    char key[KEY_MAX];
+    return topic.len ? map_get(&m->topics, topic_key(key, group, topic)) : NULL;
 }
 
 struct topic_filters *differing_filters(const struct member_filters *m, const struct group *g, struct str topic)
 {
-    char key[KEY_MAX];
-    struct topic_filters *t = topic.len ? map_get(&m->topics, topic_key(key, g, topic)) : NULL;
+    struct topic_filters *t = filters_of(m, g->name, topic);
     return t && t->differ ? t : NULL;
 }
 
@@ -151,12 +156,14 @@ static void set_differ(struct member_filters *m, struct topic_filters *t, bool d
 static void list_running(struct member_filters *m, struct topic_filters *t)
 {
     filter_set_release(t->running);
-    t->running = filter_set_new(t->count);
+    t->running = filter_set_new(t->count + 1);
     m->changes++;
     LIST_EACH(f, &t->filters, struct member_filter, node) {
         if (f->counts && t->running)
             message_filter_copy(&t->running->items[t->running->count++], &f->filter);
     }
+    if (t->awaits_former && t->running)
+        t->running->items[t->running->count++] = (struct message_filter){0};
 }
 
 /* Decides anew which filters count, and frees what is left over: perhaps t itself. */
@@ -174,7 +181,10 @@ static void judge(struct member_filters *m, struct topic_filters *t)
         if (!counts && list_empty(&f->holdings))
             free_filter(f);
     }
-    bool differ = running > 1 || (t->differ && remoting > 0);
+    bool awaits_former = now < m->former_until_ms && filter_mark_is_missed(m, t);
+    changed |= awaits_former != t->awaits_former;
+    t->awaits_former = awaits_former;
+    bool differ = running > 1 || awaits_former || (t->differ && remoting > 0);
     if (differ != t->differ)
         set_differ(m, t, differ);
     if (differ && (changed || t->running == NULL))
@@ -188,7 +198,7 @@ static void judge(struct member_filters *m, struct topic_filters *t)
 static struct topic_filters *get_topic(struct member_filters *m, struct group *g, struct str topic)
 {
     char text[KEY_MAX];
-    struct str key = topic_key(text, g, topic);
+    struct str key = topic_key(text, g->name, topic);
     struct topic_filters *t = map_get(&m->topics, key);
     if (t || key.len == 0 || (t = map_named_value(&m->topics, key, sizeof *t)) == NULL)
         return t;
@@ -281,6 +291,14 @@ static void hold(struct member_filters *m, struct group *g, struct filter_member
     f->remoting += !member->is_sdk;
 }
 
+/* Call before the member is released. */
+static void delete_own_marks(struct member_filters *m, const struct filter_member *member)
+{
+    for (const struct held_filter *h = member->holdings; h < member->holdings + member->count; h++)
+        if (h->filter->of->count == 1 && h->filter->holdings.next == h->filter->holdings.prev)
+            filter_mark_delete(m, h->filter->of);
+}
+
 /* may_run: only the member's connection is known to have ended. */
 static void release_member(struct member_filters *m, struct filter_member *member, bool may_run)
 {
@@ -338,6 +356,8 @@ void member_filters_leave(struct member_filters *m, struct str group, struct net
     char key[KEY_MAX];
     pthread_mutex_lock(&m->lock);
     struct filter_member *member = map_del(&m->members, member_key(key, group, conn));
+    if (member && has_signed_off)
+        delete_own_marks(m, member);
     if (member)
         release_member(m, member, !has_signed_off);
     pthread_mutex_unlock(&m->lock);
@@ -352,16 +372,37 @@ void member_filters_settle(struct member_filters *m, const struct group *g, stru
     pthread_mutex_unlock(&m->lock);
 }
 
+/* Judges the next slice of the topics whose members agree. */
+static void judge_agreed(struct member_filters *m)
+{
+    for (size_t n = 0; n < EXPIRY_SLICE && n < m->topics.count && !list_empty(&m->agreed); n++) {
+        struct topic_filters *t = LIST_ENTRY(list_pop(&m->agreed), struct topic_filters, node);
+        list_add_tail(&m->agreed, &t->node);
+        filter_mark_update(m, t);
+        judge(m, t);
+    }
+}
+
+/* A replica that becomes master has had heartbeats already, perhaps only those of new members. */
+void member_filters_await_former(struct member_filters *m)
+{
+    pthread_mutex_lock(&m->lock);
+    m->former_until_ms = clock_mono_ms() + FILTER_MISSING_MS;
+    size_t topics = m->topics.count;
+    pthread_mutex_unlock(&m->lock);
+    for (size_t done = 0; done < topics; done += EXPIRY_SLICE) {
+        pthread_mutex_lock(&m->lock);
+        judge_agreed(m);
+        pthread_mutex_unlock(&m->lock);
+    }
+}
+
 void member_filters_expire(struct member_filters *m)
 {
     pthread_mutex_lock(&m->lock);
     LIST_EACH_SAFE(t, &m->differing, struct topic_filters, node)
         judge(m, t);
-    for (size_t n = 0; n < EXPIRY_SLICE && n < m->topics.count && !list_empty(&m->agreed); n++) {
-        struct list *node = list_pop(&m->agreed);
-        list_add_tail(&m->agreed, node);
-        judge(m, LIST_ENTRY(node, struct topic_filters, node));
-    }
+    judge_agreed(m);
     filter_waits_expire(m, clock_mono_ms());
     pthread_mutex_unlock(&m->lock);
 }

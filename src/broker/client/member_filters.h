@@ -9,6 +9,9 @@
  *   for FILTER_MISSING_MS after a pop with it, since clients that use HTTP or a proxy send no heartbeats to the broker;
  *   for FILTER_MISSING_MS after its member's connection has broken, or after a restart or failover, if the filters differed.
  *
+ * For that long after a restart or failover, members that agreed may be missing too. Until one with their filter is back,
+ * they count as a member that wants all messages.
+ *
  * Broadcasters, lanes and system groups have none. Threads: any (one lock, taken after the consumer manager's).
  */
 #ifndef CROCKET_BROKER_CLIENT_MEMBER_FILTERS_H
@@ -85,5 +88,10 @@ struct blocker filter_waits_blocker(struct member_filters *m, const struct group
 
 void filter_record_save(struct member_filters *m); /* call once a second */
 void filter_record_load(struct member_filters *m); /* call when the broker opens, or becomes master */
+
+/* ---- filter_marks.c: so does the filter on which the members agree ---- */
+
+/* Returns whether no running member is left for the MARK_FILTER with this name. */
+bool filter_mark_is_outdated(struct member_filters *m, struct str name);
 
 #endif

@@ -16,6 +16,8 @@ struct topic_filters {
     size_t count;
     bool differ;                /* several count, or did so and the group's stored subscription may still be wrong */
     struct filter_set *running; /* with `differ`: those that count; NULL if out of memory */
+    bool awaits_former;         /* the members from before the start are missing, so `running` accepts all messages */
+    int64_t mark, mark_term;    /* its MARK_FILTER, if mark_term is member_filters.former_until_ms */
 };
 
 struct member_filter {
@@ -53,6 +55,7 @@ struct member_filters {
     struct list differing, agreed;
     uint64_t changes, saved_changes; /* of the filters that differ */
     int64_t saved_ms;                /* when the last record was written or read; 0: that record names no filters */
+    int64_t former_until_ms;         /* members from before the last start or failover may come back until then */
 };
 
 /* Returns NULL if the filters agree. */
@@ -63,6 +66,13 @@ struct member_filter *same_filter_in(const struct topic_filters *t, const struct
 /* Lets a filter count until this time. by: for last_by. */
 void filter_counts_until(struct member_filters *m, struct group *g, const struct subscription_data *s, struct str by,
                          int64_t until_ms);
+struct topic_filters *filters_of(const struct member_filters *m, struct str group, struct str topic);
+/* Lets the marks of the former master count. Takes the lock itself, and may block. */
+void member_filters_await_former(struct member_filters *m);
+/* Returns whether some filter counts, but not the one that the mark names. */
+bool filter_mark_is_missed(const struct member_filters *m, struct topic_filters *t);
+void filter_mark_update(struct member_filters *m, struct topic_filters *t); /* t: its members agree */
+void filter_mark_delete(struct member_filters *m, struct topic_filters *t);
 void filter_waits_expire(struct member_filters *m, int64_t now_ms);
 
 static inline struct str filter_expression(const struct message_filter *f)

@@ -4,6 +4,7 @@
 #include "broker/admin/temporary_groups.h"
 #include "broker/broker_int.h"
 #include "broker/client/consumer_manager.h"
+#include "broker/client/member_filters.h"
 #include "broker/discard/discard.h"
 #include "broker/group/subscription_group.h"
 #include "broker/ha/claims.h"
@@ -136,6 +137,8 @@ static bool is_outdated(struct broker *b, const struct offset_holding *mark, str
     size_t n;
     int64_t sum = 0;
     enum offset_mark kind = offset_mark_of(mark->group, &group);
+    if (kind == MARK_FILTER)
+        return filter_mark_is_outdated(b->member_filters, group);
     if (kind == MARK_DELETED && group_known(b->groups, group))
         return true;
     if (kind == MARK_DELETED && clock_wall_ms() - mark->sum > DELETED_MS) {

@@ -87,7 +87,7 @@ const struct held_queue *holding_queue(const struct offset_holding *h, int32_t q
 
 #define FETCHED_NAME OFFSET_RUN_PREFIX "FETCHED"
 
-enum { MARK_NAME_SIZE = 320 };
+enum { MARK_NAME_SIZE = 560 };
 
 /* A name is one of these, followed by the group. Marks without a topic lie in SELF_TEST_TOPIC, which cannot be deleted. */
 static const char *const mark_names[] = {
@@ -95,6 +95,7 @@ static const char *const mark_names[] = {
     [MARK_LAPSED] = OFFSET_RUN_PREFIX "LAPSED_",
     [MARK_UNCOMMITTED] = OFFSET_RUN_PREFIX "UNCOMMITTED_",
     [MARK_DELETED] = OFFSET_RUN_PREFIX "DELETED_",
+    [MARK_FILTER] = OFFSET_RUN_PREFIX "FILTER_",
     [MARK_JUDGED] = OFFSET_RUN_PREFIX "JUDGED",
 };
 
@@ -142,6 +143,14 @@ void offset_set_mark(struct offset_manager *m, enum offset_mark mark, struct str
     struct str name = mark_name(text, mark, group);
     if (!str_is_null(name))
         offset_commit(m, name, mark_topic(topic), 0, value);
+}
+
+void offset_delete_mark(struct offset_manager *m, enum offset_mark mark, struct str topic, struct str group)
+{
+    char text[MARK_NAME_SIZE];
+    struct str name = mark_name(text, mark, group);
+    if (!str_is_null(name))
+        offset_delete(m, name, mark_topic(topic));
 }
 
 void offset_note_fetched(struct offset_manager *m, struct str topic, int32_t queue_id, int64_t offset)

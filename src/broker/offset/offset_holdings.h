@@ -54,6 +54,8 @@ enum offset_mark {
     MARK_UNCOMMITTED,
     /* For a group: when it was deleted without its offsets. It is outdated when the group exists again. */
     MARK_DELETED,
+    /* For a group and a topic, both in its name (client/filter_marks.c): a hash of the filter of its running members. */
+    MARK_FILTER,
     /* For the broker: the lapsed groups of an earlier release have been found. */
     MARK_JUDGED,
 };
@@ -68,6 +70,7 @@ bool offset_run_begin(struct str name, int32_t *queue_id, int64_t *from);
 int64_t offset_mark(struct offset_manager *m, enum offset_mark mark, struct str topic, struct str group);
 void offset_set_mark(struct offset_manager *m, enum offset_mark mark, struct str topic, struct str group,
                      int64_t value);
+void offset_delete_mark(struct offset_manager *m, enum offset_mark mark, struct str topic, struct str group);
 /* Raises MARK_FETCHED. */
 void offset_note_fetched(struct offset_manager *m, struct str topic, int32_t queue_id, int64_t offset);
 

@@ -322,6 +322,64 @@ static void different_filters_outlive_a_restart(void **state)
     expect_pull("old", 0, "a", 2);
 }
 
+static void agree_on(const char *filter)
+{
+    join("old", filter, 1);
+    pass_time(FILTER_MISSING_MS);
+}
+
+static void restart(void)
+{
+    bare_close();
+    bare_open();
+}
+
+static void a_new_filter_waits_for_the_members_from_before_a_restart(void **state)
+{
+    agree_on("a || b");
+    put("a b c a");
+    restart();
+    join("new", "a", 2);
+    expect_pull("new", 0, "a", 1);
+    join("old", "b||a", 1);
+    expect_pull("new", 1, "", 1);
+    expect_pull("new", 2, "a", 4);
+}
+
+/* It would get the messages of the group's new subscription, and drop them. */
+static void a_member_from_before_a_restart_does_not_read_with_a_new_filter(void **state)
+{
+    agree_on("a");
+    put("b a");
+    restart();
+    join("new", "*", 2);
+    expect_refused("old", 1, REFUSED_SUBSCRIPTION_NOT_EXIST);
+}
+
+static void members_from_before_a_restart_are_awaited_only_for_a_time(void **state)
+{
+    pass_time(FILTER_MISSING_MS);
+    pop("b");
+    pass_time(0);
+    put("b a");
+    restart();
+    assert_string_equal(pop("a"), "");
+    pass_time(FILTER_MISSING_MS);
+    assert_string_equal(pop("a"), "a");
+}
+
+static void a_restart_delays_neither_the_same_filter_nor_a_group_that_had_stopped(void **state)
+{
+    agree_on("a");
+    restart();
+    agree_on("a");
+    assert_false(is_guarded());
+    sign_off("old");
+    restart();
+    join("new", "b", 2);
+    assert_false(is_guarded());
+}
+
 /* ---- who is exempt ---- */
 
 static void members_that_agree_are_not_guarded(void **state)
@@ -459,6 +517,10 @@ int main(void)
         TEST(a_member_whose_filter_is_unknown_gets_nothing),
         TEST(a_broken_connection_is_no_proof_that_a_member_has_ended),
         TEST(different_filters_outlive_a_restart),
+        TEST(a_new_filter_waits_for_the_members_from_before_a_restart),
+        TEST(a_member_from_before_a_restart_does_not_read_with_a_new_filter),
+        TEST(members_from_before_a_restart_are_awaited_only_for_a_time),
+        TEST(a_restart_delays_neither_the_same_filter_nor_a_group_that_had_stopped),
         TEST(members_that_agree_are_not_guarded),
         TEST(broadcasters_are_exempt),
         TEST(lanes_are_exempt),
