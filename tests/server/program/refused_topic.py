@@ -55,14 +55,20 @@ def findings():
 
 def flood(pattern, each=lambda: None, least=0.5, **properties):
     """Sends until the topic is refused with this text, which takes at least that part of the disk. Returns the command in it."""
-    for _ in range(DISK // SIZE):
-        if refusal := offer(**properties):
-            break
-        each()
-        time.sleep(0.01 if len(sent) * SIZE < DISK * least * 0.8 else 0.04)  # a file of the default size takes seconds, too
-    assert f"code {SERVICE_NOT_AVAILABLE}, topic clicks is refused: " in refusal and re.search(pattern, refusal), refusal
+
+    def fill():
+        for _ in range(DISK // SIZE):
+            if refusal := offer(**properties):
+                break
+            each()
+            time.sleep(0.01 if len(sent) * SIZE < DISK * least * 0.8 else 0.04)  # a file of the default size takes seconds, too
+        assert f"code {SERVICE_NOT_AVAILABLE}, topic clicks is refused: " in refusal and re.search(pattern, refusal), refusal
+        return refusal
+
+    refusal = fill()
     assert len(sent) * SIZE > DISK * least, f"it is refused after {len(sent)} messages"
-    until(lambda: re.search(pattern, " ".join(findings())), 60, "doctor says the same")
+    # A refusal rests on samples. It can end when their files are copied and counted exactly, so the producer has to go on.
+    until(lambda: fill() and re.search(pattern, " ".join(findings())), 60, "doctor says the same")
     assert not (failure := offer("orders")), failure
     return refusal.partition(": crocket ")[2]
 
