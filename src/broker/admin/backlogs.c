@@ -193,9 +193,10 @@ static void add_dead_letters(struct survey *s, const struct survey *before, cons
         struct queue_backlog *queue = q ? queue_of(s, q) : NULL;
         if (queue == NULL)
             continue;
-        int64_t from = cq_min(q);
+        int64_t from = cq_min(q), held = queue->held;
         queue->held = from;
         measure_queue(s, before, queue);
+        queue->held = held;
         int64_t messages = queue->young - from;
         for (size_t i = 0; i < n; i++)
             if (runs[i].queue_id == id) {

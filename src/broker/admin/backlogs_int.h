@@ -9,6 +9,11 @@ struct cq;
 
 #define NO_CLAIM INT64_MAX
 
+enum {
+    LARGE_PARTS = 200,                  /* a topic is large from one in so many parts of the disk */
+    SURVEY_PILES_MAX = 2 * LARGE_PARTS, /* sizes are estimates */
+};
+
 /* What the claims on a queue come to. */
 struct queue_backlog {
     struct cq *q;
@@ -47,5 +52,9 @@ static inline struct queue_backlog *survey_queue(const struct survey *s, const s
 /* Returns the first offset in [from, to) whose message is not known to be older than time_ms, or else `to`. */
 int64_t survey_offset_at(const struct survey *s, struct cq *q, int64_t from, int64_t to, int64_t time_ms);
 void survey_piles(struct survey *s, const struct survey *before); /* call it when the queues and groups are complete */
+/* Returns the time over which the present rate of a pile of this age is measured. */
+int64_t survey_rate_window(int64_t age_ms);
+/* Adds the piles of delayed and timed messages, if they can take more than so many bytes. */
+void survey_waiting_piles(struct survey *s, int64_t least_bytes);
 
 #endif

@@ -7,10 +7,10 @@
 #include "broker/admin/backlogs_int.h"
 #include "broker/admin/topic_size.h"
 #include "broker/broker_int.h"
+#include "message/topic_names.h"
 #include "os/fs.h"
 
 enum {
-    LARGE_PARTS = 200, /* a topic is large from one in so many parts of the disk */
     MARK_EVERY_MS = 60000,
     SHORTEST_WINDOW_MS = 30000,
     DAY_MS = 24 * 3600000,
@@ -77,6 +77,11 @@ static int64_t measure(struct survey *s, const struct topic *t, struct pile *pil
     return oldest_ms;
 }
 
+int64_t survey_rate_window(int64_t age_ms)
+{
+    return min_i64(max_i64(age_ms / 3, SHORTEST_WINDOW_MS), DAY_MS);
+}
+
 static double rate_within(const struct survey *s, const struct topic *t, int64_t ms)
 {
     int64_t bytes = 0;
@@ -112,7 +117,7 @@ static void judge_growth(const struct survey *s, const struct topic *t, struct p
         pile->expected = pile_expected(pile->bytes, pile->rate, now->time_ms - m->grows_since_ms);
         return;
     }
-    double lately = rate_within(s, t, min_i64(max_i64(age_ms / 3, SHORTEST_WINDOW_MS), DAY_MS));
+    double lately = rate_within(s, t, survey_rate_window(age_ms));
     pile->expected = pile_expected(pile->bytes, lately, min_i64(age_ms, ms_until_expiry(s, t, pile, age_ms)));
     pile->rate = lately > pile->rate ? lately : pile->rate;
 }
@@ -133,6 +138,38 @@ static void add_pile(struct survey *s, const struct survey *before, const struct
         m->newer = now;
     }
     judge_growth(s, t, pile, m, &now, age_ms);
+    if (pile->group.len == 0 || pile->cause != PILE_UNREAD)
+        pile->part_bytes = pile->unread;
+}
+
+/* Returns the topic from which the newest retry or dead letter came; the null string if it does not say. */
+static struct str newest_origin(struct survey *s, const struct topic *t)
+{
+    struct buf record = {0};
+    struct str origin = STR_NULL;
+    struct msg_view v;
+    int64_t newest_ms = 0;
+    for (int32_t id = 0; id < queue_count(t); id++) {
+        struct cq *q = store_queue(s->b->store, t->name, id, false);
+        buf_clear(&record);
+        if (q == NULL || cq_max(q) <= cq_min(q) ||
+            store_read_message(s->b->store, q, cq_max(q) - 1, &record, &v) != READ_FOUND || v.m.store_time < newest_ms)
+            continue;
+        newest_ms = v.m.store_time;
+        origin = arena_str(&s->arena, msg_property(v.m.properties, STR_LIT(MSG_PROP_RETRY_TOPIC)));
+    }
+    buf_free(&record);
+    return origin;
+}
+
+/* Retries and dead letters get the topic refused from which they come. The pile has no topic if that is unknown. */
+static void name_origin(struct survey *s, const struct topic *t, struct pile *pile)
+{
+    pile->cause = t->dlq ? PILE_DEAD_LETTERS : PILE_RETRIES;
+    if (t->dlq)
+        pile->group = dead_letter_group(t->name);
+    if (t->dlq || !retry_topic_split_v2(t->name, &pile->group, &pile->topic))
+        pile->topic = newest_origin(s, t);
 }
 
 static void name_groups(struct survey *s, const struct map *piles)
@@ -140,9 +177,9 @@ static void name_groups(struct survey *s, const struct map *piles)
     for (struct map_slot *slot = NULL; (slot = map_next(&s->groups, slot));) {
         const struct group_backlog *g = slot->value;
         struct pile *pile = map_get(piles, g->overdue.topic);
-        if (pile && g->bytes > pile->group_bytes) {
+        if (pile && g->bytes > pile->part_bytes) {
             pile->group = g->overdue.group;
-            pile->group_bytes = g->bytes;
+            pile->part_bytes = g->bytes;
         }
     }
 }
@@ -158,21 +195,28 @@ void survey_piles(struct survey *s, const struct survey *before)
     if (s->b->tier || folder == NULL || fs_real()->space(fs_real(), folder, &disk, &usable))
         return;
     const struct topic_size *sizes = topic_sizes(s->b, &s->arena, &names, &n);
-    s->piles = arena_calloc(&s->arena, 2 * LARGE_PARTS * sizeof *s->piles); /* sizes are estimates */
-    for (size_t i = 0; sizes && s->piles && i < n && s->pile_count < 2 * LARGE_PARTS; i++) {
+    const struct topic *measured[SURVEY_PILES_MAX];
+    s->piles = arena_calloc(&s->arena, SURVEY_PILES_MAX * sizeof *s->piles);
+    if (sizes == NULL || s->piles == NULL)
+        return;
+    for (size_t i = 0; i < n && s->pile_count < SURVEY_PILES_MAX; i++) {
         const struct topic *t = sizes[i].bytes > disk / LARGE_PARTS ? topic_settings(s->b->topics, names[i]) : NULL;
-        if (t == NULL || t->system || t->retry || t->dlq || t->compacted)
+        if (t == NULL || t->system || t->compacted)
             continue;
-        s->piles[s->pile_count] = (struct pile){names[i], .has_retention = t->retention_ms >= 0};
-        s->failed |= !map_put(&piles, names[i], &s->piles[s->pile_count++], NULL);
+        struct pile *pile = &s->piles[s->pile_count];
+        *pile = (struct pile){names[i], .has_retention = t->retention_ms >= 0};
+        if (t->retry || t->dlq)
+            name_origin(s, t, pile);
+        else
+            s->failed |= !map_put(&piles, names[i], pile, NULL);
+        if (pile->topic.len)
+            measured[s->pile_count++] = t;
     }
     name_groups(s, &piles);
     map_free(&piles, NULL);
     for (struct map_slot *slot = NULL; (slot = map_next(&s->queues, slot));)
         s->small_bytes += ((const struct queue_backlog *)slot->value)->bytes;
-    for (size_t i = 0; i < s->pile_count; i++) {
-        const struct topic *t = topic_settings(s->b->topics, s->piles[i].topic);
-        if (t)
-            add_pile(s, before, t, &s->piles[i]);
-    }
+    for (size_t i = 0; i < s->pile_count; i++)
+        add_pile(s, before, measured[i], &s->piles[i]);
+    survey_waiting_piles(s, disk / LARGE_PARTS);
 }

@@ -5,6 +5,24 @@
 
 #define FURTHEST_MS (INT64_C(30) * 24 * 3600 * 1000)
 
+void pile_add(struct pile *sum, const struct pile *more)
+{
+    sum->bytes += more->bytes;
+    sum->unread += more->unread;
+    sum->waiting += more->waiting;
+    sum->rate += more->rate;
+    sum->expected += more->expected;
+    sum->has_retention |= more->has_retention;
+    sum->unread_grows |= more->unread_grows;
+    if (sum->cause == more->cause && str_eq(sum->group, more->group)) {
+        sum->part_bytes += more->part_bytes;
+    } else if (more->part_bytes > sum->part_bytes) {
+        sum->cause = more->cause;
+        sum->group = more->group;
+        sum->part_bytes = more->part_bytes;
+    }
+}
+
 int64_t pile_expected(int64_t bytes, double rate, int64_t ms)
 {
     return max_i64(0, min_i64(bytes, (int64_t)(rate * (double)min_i64(ms, FURTHEST_MS))));
@@ -13,6 +31,11 @@ int64_t pile_expected(int64_t bytes, double rate, int64_t ms)
 /* Returns -1 if the topic is not expected to be refused. rate, expected: the sums of all piles. */
 static int64_t ms_until_refused(const struct pile *p, int64_t room, double rate, int64_t expected)
 {
+    /* Waiting messages take their topic's room a second time. They are taken to keep their share of the pile. */
+    double share = p->waiting ? (double)p->waiting / (double)p->bytes : 0;
+    room -= p->waiting;
+    rate += share * p->rate;
+    expected += (int64_t)(share * (double)p->expected);
     int64_t unread_then = p->unread + (p->unread_grows ? p->expected : 0);
     if (unread_then / ROOM_FACTOR <= room - expected || (unread_then == 0 && !p->has_retention))
         return -1;

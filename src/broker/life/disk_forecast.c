@@ -199,25 +199,33 @@ static void add_pile(void *arg, const struct pile *p)
         return;
     if (sum == sums->items + sums->count)
         sums->items[sums->count++] = (struct pile){arena_str(&sums->arena, p->topic)};
-    sum->bytes += p->bytes;
-    sum->unread += p->unread;
-    sum->rate += p->rate;
-    sum->expected += p->expected;
-    sum->has_retention |= p->has_retention;
-    sum->unread_grows |= p->unread_grows;
-    if (str_eq(sum->group, p->group)) {
-        sum->group_bytes += p->group_bytes;
-    } else if (p->group_bytes > sum->group_bytes) {
-        sum->group = arena_str(&sums->arena, p->group);
-        sum->group_bytes = p->group_bytes;
-    }
+    struct pile copy = *p;
+    copy.group = arena_str(&sums->arena, p->group);
+    pile_add(sum, &copy);
+}
+
+static void explain_pile(struct buf *text, const struct pile *p)
+{
+    char size[SIZE_TEXT];
+    const char *part = size_text(p->part_bytes, (char[SIZE_TEXT]){0});
+    if (p->has_retention && p->unread < p->bytes / 2)
+        buf_printf(text, "its retention keeps %s", size_text(p->bytes, size));
+    else if (p->cause == PILE_WAITING)
+        buf_printf(text, "its delayed messages take %s", part);
+    else if (p->cause == PILE_RETRIES)
+        buf_printf(text, "the retries of group %.*s take %s", STR_ARG(p->group), part);
+    else if (p->cause == PILE_DEAD_LETTERS)
+        buf_printf(text, "the dead letters of group %.*s take %s until you resend or purge them", STR_ARG(p->group), part);
+    else if (p->group.len)
+        buf_printf(text, "group %.*s holds most of it: %s", STR_ARG(p->group), part);
+    else
+        buf_printf(text, "no group reads its %s", part);
 }
 
 static void report_refusal(struct disk_forecast *f)
 {
     struct piles sums = {0};
     struct buf text = {0};
-    char size[SIZE_TEXT];
     int64_t room = room_of(f, disk_limit_oldest(f->b->store_conf->diskSpaceCleanForciblyRatio)), ms = 0;
     for (const struct disk_forecast *other = all; other; other = other->next)
         if (other->device == f->device)
@@ -228,16 +236,8 @@ static void report_refusal(struct disk_forecast *f)
     if (p && !refused_topics_admit(f->b->refused, p->topic, &(struct refusal){0})) /* that has its own finding */
         p = NULL;
     if (p) {
-        const char *time = time_text(ms / 60000, (char[TIME_TEXT]){0});
-        if (p->has_retention && p->unread < p->bytes / 2)
-            buf_printf(&text, "topic %.*s within %s; its retention keeps %s", STR_ARG(p->topic), time,
-                       size_text(p->bytes, size));
-        else if (p->group.len)
-            buf_printf(&text, "topic %.*s within %s; group %.*s holds most of it: %s", STR_ARG(p->topic), time,
-                       STR_ARG(p->group), size_text(p->group_bytes, size));
-        else
-            buf_printf(&text, "topic %.*s within %s; no group reads its %s", STR_ARG(p->topic), time,
-                       size_text(p->unread, size));
+        buf_printf(&text, "topic %.*s within %s; ", STR_ARG(p->topic), time_text(ms / 60000, (char[TIME_TEXT]){0}));
+        explain_pile(&text, p);
     }
     set_trouble(f, TROUBLE_TOPIC_WILL_BE_REFUSED, p != NULL, &text);
     arena_free(&sums.arena);

@@ -58,6 +58,15 @@ static void read_messages_within_a_retention_may_take_all_the_room(void **state)
     assert_int_equal(seconds(&read, 1, 0, 0), 350);
 }
 
+static void waiting_messages_are_reported_halfway_to_two_fifths(void **state)
+{
+    struct pile small = growing(190), large = growing(210);
+    small.waiting = small.bytes;
+    large.waiting = large.bytes;
+    assert_int_equal(seconds(&small, 1, 0, 0), -1);
+    assert_in_range(seconds(&large, 1, 0, 0), 189, 190);
+}
+
 static void a_pile_is_expected_to_double_at_most(void **state)
 {
     assert_int_equal(pile_expected(100, 1, 1000), 100);
@@ -72,6 +81,7 @@ int main(void)
         cmocka_unit_test(other_files_and_other_piles_take_the_room),
         cmocka_unit_test(a_pile_that_stands_still_is_refused_only_because_of_another),
         cmocka_unit_test(read_messages_within_a_retention_may_take_all_the_room),
+        cmocka_unit_test(waiting_messages_are_reported_halfway_to_two_fifths),
         cmocka_unit_test(a_pile_is_expected_to_double_at_most),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
