@@ -17,6 +17,7 @@
 #include "broker/mirror/pending_int.h"
 #include "broker/offset/consumer_offset.h"
 #include "broker/offset/group_start.h"
+#include "broker/offset/offset_holdings.h"
 #include "broker/offset/offsets.h"
 #include "broker/pop/pop_in_flight.h"
 #include "broker/pop/pop_int.h"
@@ -81,6 +82,9 @@ static bool add_row(void *arg, const struct offset_row *row)
     struct group_listing *l = arg;
     struct broker *b = l->b;
     const struct topic *t = map_get(&l->topics, row->topic);
+    /* The mirror would create a deleted group in the other region again and again, where it would hold messages. */
+    if (t && offset_group_is_deleted(b->offsets, b->groups, row->group))
+        return true;
     /* The switch hands over exact offsets then, which safe ones must not replace. */
     if (t == NULL || group_is_system(row->group) ||
         (l->kind == OFFSETS_SAFE && !mirror_serves_consumers((enum mirror_role)atomic_load(&t->mirror_role))))

@@ -7,6 +7,8 @@
 # test regions_forced, patient: forced lost_region_returns too_large
 # Routes of other topics stay local; settings, pauses and retries of groups follow.
 # test regions_groups: standby_groups just_before not_mirrored
+# A group that is deleted in both regions stays deleted, and holds no messages.
+# test regions_deleted_group: deleted_group
 # Many timed messages are copied once, by two mirrors, and delivered once across a switch.
 # test regions_many, patient: many
 # Offsets in readable copies: rewinds, several switches, both ways.
@@ -767,6 +769,29 @@ def standby_groups(east, west):
     until(lambda: east.offset("%RETRY%billing", "billing") == 2, 30, "retries count as consumed in the home, but not that of jobs")
     assert (west.group("billing")["retryMaxTimes"], west.group("workers")["retryMaxTimes"]) == (5, 16)
     assert [finding["check"] for finding in status()["findings"]] == ["groups"]
+
+
+def deleted_group(east, west):
+    def holders():
+        return {found["text"].split()[3] for found in json.loads(crocket(f"doctor --json -n {west.names}", check=False).stdout)["findings"] if found["name"] == "messages-overdue"}
+
+    east.create("orders")
+    east.send_all("orders", "a")
+    for group in "gone", "stays":
+        list(east.consume("orders", group))
+    east.send_all("orders", "b")
+    mirror()
+    until(lambda: west.offset("orders", "gone") == 1, 60, "the group is in both regions")
+    crocket(f"delete group gone -n {east.names}")
+    west.admin("updateBrokerConfig -c DefaultCluster -k fileReservedTime -v 0")
+    until(lambda: holders() == {"gone", "stays"}, 60, "the doctor finds the group in the standby")
+    crocket(f"delete group gone -n {west.names}")
+    end("mirror", signal.SIGTERM)  # a new one looks at all groups at once
+    list(east.consume("orders", "stays"))
+    mirror()
+    until(lambda: west.offset("orders", "stays") == 2, 60, "the mirror has copied the groups")
+    assert west.group("gone") is None
+    until(lambda: not holders(), 60, "no group holds messages")
 
 
 def just_before(east, west):
