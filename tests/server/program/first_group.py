@@ -56,10 +56,10 @@ def pops(group, topic, broker):
     return count == COUNT
 
 
-def join(broker, group, topic, kind="PASSIVELY", model="CLUSTERING", where="LAST_OFFSET"):
+def join(broker, group, topic, kind="PASSIVELY", model="CLUSTERING", where="LAST_OFFSET", assigns=False):
     connection = connect(broker)
     member = dict(groupName=group, consumeType=f"CONSUME_{kind}", messageModel=model, consumeFromWhere=f"CONSUME_FROM_{where}")
-    member["subscriptionDataSet"] = [dict(topic=topic, subString="*", expressionType="TAG")]
+    member["subscriptionDataSet"] = [] if assigns else [dict(topic=topic, subString="*", expressionType="TAG")]
     connection.ask(HEARTBEAT, {}, json.dumps(dict(clientID=group, consumerDataSet=[member])).encode())
     return connection
 
@@ -113,13 +113,17 @@ def a_group_that_begins_in_an_empty_queue():
 
 
 def chosen_starts_win():
-    for topic in "reset", "timed", "searched", "sought":
+    for topic in "reset", "timed", "searched", "sought", "assigned":
         fill(topic)
     crocket("reset group first --topic reset --to end")
     assert [pulls_from("first", "reset", broker) for broker in "ab"] == [COUNT, COUNT]
     assert [pulls_from("timed", "timed", broker, SEARCH, where="TIMESTAMP") for broker in "ab"] == [COUNT, COUNT]
     assert [pulls_from("searches", "searched", broker, SEARCH, kind="ACTIVELY") for broker in "ab"] == [COUNT, COUNT]
     assert [pull(join(broker, "seeks", "sought", kind="ACTIVELY"), "seeks", "sought", 2) for broker in "ab"] == [2, 2]
+    # With assign(), a pull at the end may follow seekToEnd(). It must not be set back, so the consumer is told its start.
+    assigned = join("a", "assigns", "assigned", kind="ACTIVELY", assigns=True)
+    assert int(assigned.ask(COMMITTED, dict(consumerGroup="assigns", topic="assigned", queueId=0))[1]["offset"]) == 0
+    assert pull(assigned, "assigns", "assigned", COUNT) == COUNT
     assert not pops("later", "timed", "a")
 
 
