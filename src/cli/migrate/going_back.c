@@ -1,12 +1,15 @@
 /*
  * What Apache RocketMQ would not honour of the attributes of topics and groups. It deletes messages with their log file,
- * and gives a lane every message of its base group: both prevent the way back.
+ * gives a lane every message of its base group, and by default reads other retry topics: these prevent the way back.
  */
 #include "cli/migrate/migrate.h"
 
 #include "client/admin/group.h"
+#include "client/admin/offset.h"
 #include "client/admin/retained.h"
 #include "client/admin/shards.h"
+#include "client/admin/topic.h"
+#include "message/topic_names.h"
 #include "model/lane.h"
 
 enum { HOUR_MS = 3600 * 1000 };
@@ -131,6 +134,55 @@ void find_losses(struct migrate_findings *f, struct rmq_client *c, const struct 
             finding(f, true, "Repeat the command", "it is unknown whether %.*s has retained messages or lanes: %s",
                     STR_ARG(s->look->name), why.text);
     }
+}
+
+/* Returns the retries in the topic that wait or are in flight; -1 with err. */
+static int64_t count_retries(struct rmq_client *c, const struct look *master, struct str group, struct str retry,
+                             struct err *err)
+{
+    struct rmq_progress progress;
+    if (rmq_progress_at(c, master->address, group, retry, &progress, err))
+        return -1;
+    return progress.is_deleted ? 0 : rmq_progress_lag(&progress).messages;
+}
+
+/* While the setting is on, a retry topic that is empty now can get a retry before its broker stops. */
+static int check_retries(struct migrate_findings *f, struct rmq_client *c, const struct look *master, struct err *err)
+{
+    bool is_on = str_eqz(rmq_config_value(master->config, "enableRetryTopicV2"), "true");
+    struct topic_config_wrapper all;
+    struct shown_names names = {0};
+    struct str group, popped;
+    int64_t retries = 0;
+    if (rmq_topic_configs(c, master->address, &all, err))
+        return -1;
+    for (const struct topic_config *t = all.topics; t < all.topics + all.topic_count; t++) {
+        if (!retry_topic_split_v2(t->name, &group, &popped))
+            continue;
+        int64_t count = count_retries(c, master, group, t->name, err);
+        if (count < 0)
+            return -1;
+        retries += count;
+        if (count > 0 || is_on)
+            shown_names_add(&names, t->name);
+    }
+    if (names.count)
+        finding(f, true,
+                "Give Java's brokers that setting (5.2 and later), and add --" RETRY_TOPIC_V2 ". Or set it to false "
+                "here, and let the consumers finish those retries",
+                "%.*s has %lld unfinished retries%s in topics that Java's broker reads only with "
+                "enableRetryTopicV2=true: %s",
+                STR_ARG(master->name), (long long)retries, is_on ? ", and stores new ones," : "", shown_names_end(&names));
+    return 0;
+}
+
+void find_retries(struct migrate_findings *f, struct rmq_client *c, const struct fleet *fleet)
+{
+    struct err why;
+    for (const struct fleet_server *s = fleet->servers; s < fleet->servers + fleet->count; s++)
+        if (is_own_master(s) && check_retries(f, c, s->look, &why))
+            finding(f, true, "Repeat the command", "it is unknown whether %.*s has retries of pops: %s",
+                    STR_ARG(s->look->name), why.text);
 }
 
 int give_up_retained(struct rmq_client *c, const struct fleet *fleet, struct err *err)

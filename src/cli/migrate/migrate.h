@@ -44,6 +44,9 @@ void find_avoided(struct migrate_findings *f, struct rmq_client *c, const struct
 void find_users(struct migrate_findings *f, struct rmq_client *c, const struct fleet *fleet);
 /* Reports what Java's brokers would not honour of topics and groups. discards: retained messages do not prevent it. */
 void find_losses(struct migrate_findings *f, struct rmq_client *c, const struct fleet *fleet, bool discards);
+#define RETRY_TOPIC_V2 "retry-topic-v2" /* the option by which the operator says that Java's brokers will have that setting */
+/* Reports the retries of pops that Java's brokers do not deliver without enableRetryTopicV2. */
+void find_retries(struct migrate_findings *f, struct rmq_client *c, const struct fleet *fleet);
 /* Has the masters record the retained messages that Java's brokers cannot read. */
 int give_up_retained(struct rmq_client *c, const struct fleet *fleet, struct err *err);
 
@@ -54,7 +57,7 @@ struct step {
     const struct fleet *fleet;
     const char *reach; /* options for crocket's tools to reach the name servers: "-n 'a:9876' --tls" */
     const char *again; /* command that continues the migration: "crocket migrate ..." with all options */
-    bool discards_retained;
+    bool discards_retained, has_retry_topic_v2;
 };
 
 void step_tell(struct step *t, const struct fleet_server *s);

@@ -25,6 +25,7 @@ static const struct arg_option options[] = {
     {NULL, "back", NULL, false, "from Crocket to Apache RocketMQ"},
     {NULL, DISCARD_RETAINED, NULL, false,
      "with --back: give up messages that are retained longer than fileReservedTime"},
+    {NULL, RETRY_TOPIC_V2, NULL, false, "with --back: RocketMQ's brokers will run with enableRetryTopicV2=true"},
     {NULL, "servers", "N", false,
      "how many name servers and brokers there are: nothing continues while one is missing"},
     {NULL, "leave", "GROUP", false,
@@ -77,6 +78,7 @@ static void describe(struct migration *m)
     add_option(m, m->again, sizeof m->again, "clusterName");
     add_option(m, m->again, sizeof m->again, "back");
     add_option(m, m->again, sizeof m->again, DISCARD_RETAINED);
+    add_option(m, m->again, sizeof m->again, RETRY_TOPIC_V2);
     len = strlen(m->again);
     snprintf(m->again + len, sizeof m->again - len, " --servers %zu", servers);
 }
@@ -118,6 +120,8 @@ static int tell_differences(struct migration *m)
     find_subscriptions(&found, &m->client, &m->fleet);
     if (m->aim.back)
         find_losses(&found, &m->client, &m->fleet, args_has(&m->args, DISCARD_RETAINED));
+    if (m->aim.back && !args_has(&m->args, RETRY_TOPIC_V2))
+        find_retries(&found, &m->client, &m->fleet);
     output_table_end(&m->out);
     return found.stops;
 }
@@ -172,14 +176,14 @@ static int lead(struct migration *m, struct err *err)
                           &m->fleet, err);
     if (fleet_in_sync(&m->fleet, err))
         return -1;
-    struct step step = {&m->out, &m->fleet, m->reach, m->again, discards};
+    struct step step = {&m->out, &m->fleet, m->reach, m->again, discards, args_has(&m->args, RETRY_TOPIC_V2)};
     step_tell(&step, next);
     return 0;
 }
 
 static const struct option_rule rules[] = {
     {"change", .not_with = "--leave"},    {DISCARD_RETAINED, .only = "--back"}, {"leave", .once = true},
-    {"wait", .only = "--leave --change"}, {"timeout", .only = "--change"},      {0},
+    {"wait", .only = "--leave --change"}, {"timeout", .only = "--change"}, {RETRY_TOPIC_V2, .only = "--back"}, {0},
 };
 
 static int begin_migration(struct migration *m, struct err *err)

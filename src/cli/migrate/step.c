@@ -91,7 +91,8 @@ static void start_broker(struct step *t, const struct fleet_server *s, struct st
     else
         command(t, on, "", "crocket mqbroker -c FILE --data '%.*s'%s", STR_ARG(data), register_at);
     if (t->fleet->back)
-        output_text(t->out, "\nFILE must have storePathRootDir=%.*s\n", STR_ARG(data));
+        output_text(t->out, "\nFILE must have storePathRootDir=%.*s%s\n", STR_ARG(data),
+                    t->has_retry_topic_v2 ? " and enableRetryTopicV2=true" : "");
 }
 
 /* ---- commands for a name server ---- */

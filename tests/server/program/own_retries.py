@@ -1,14 +1,15 @@
 """The groups shop, which pops orders, and shop_orders, which pulls, get only their own retries. That also holds for those that wait
-under the name that both had before 0.7.0. Dead letters of pops go back to their group only.
+under the name that both had before 0.7.0. Dead letters of pops go back to their group only. The way back to RocketMQ leaves no retry behind.
 """
 
 from harness.brokers import create_topic, start_broker, start_name_server, stored
 from harness.machines import until
 from harness.protocols import frames, now_ms
 from harness.protocols.remoting import ACK, NOT_FOUND, POLLING_TIMEOUT, POP, PULL, RETRY_AT_ONCE, SEND_BACK
-from harness.servers import START_S, crocket, servers
+from harness.servers import START_S, crocket, exits, servers
 
 SHARED, OWN = "%RETRY%shop_orders", "%RETRY%shop+orders"
+BACK = "migrate --back --servers 2 --discard-retained"  # there is a dead letter
 
 
 def ask(*request, **more):
@@ -34,6 +35,10 @@ def send_back(group, record, level):
     ask(SEND_BACK, dict(offset=record["place"], group=group, delayLevel=level, maxReconsumeTimes=16))
 
 
+def ack(retry):
+    ask(ACK, dict(consumerGroup="shop", topic="orders", queueId=0, extraInfo=retry["properties"]["POP_CK"], offset=retry["offset"]))
+
+
 def await_stored(topic, count):
     until(lambda: len(stored(topic)) == count, START_S, f"{topic} has {count} retries")
 
@@ -57,7 +62,7 @@ assert len(stored(SHARED)) == 3
 
 # Java's clients before 5.2 name the popped topic when they acknowledge such a retry.
 [retry] = pop(3000)
-ask(ACK, dict(consumerGroup="shop", topic="orders", queueId=0, extraInfo=retry["properties"]["POP_CK"], offset=retry["offset"]))
+ack(retry)
 crocket("send orders -m", "new order")
 assert bodies(pop(3000)) == ["new order"]
 until(lambda: "new order" in stored(OWN), START_S, "the new order is retried")
@@ -65,9 +70,17 @@ assert bodies(retries := pop()) == ["new order"]
 assert bodies(pull(SHARED)) == ["mail", "old order"]
 
 send_back("shop", retries[0], -1)
+ack(retries[0])
 await_stored("%DLQ%shop", 1)
 crocket(f"admin deleteTopic -c DefaultCluster -t {OWN}")
 crocket("resend group shop")
 assert stored(OWN) == ["new order"]
-assert bodies(pop()) == ["new order"]
-assert len(stored(SHARED)) == 3
+exits(1, "has 1 unfinished retries, and stores new ones", BACK)
+exits(0, "--retry-topic-v2 --servers 2", f"{BACK} --retry-topic-v2")
+[retry] = pop()
+assert retry["body"] == "new order" and len(stored(SHARED)) == 3
+
+crocket("admin updateBrokerConfig -c DefaultCluster -k enableRetryTopicV2 -v false")
+exits(1, "has 1 unfinished retries in topics", BACK)  # it is in flight
+ack(retry)
+exits(0, "Replace", BACK, START_S)

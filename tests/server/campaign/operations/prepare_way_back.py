@@ -14,7 +14,7 @@ class Row(expiry.Row):
     limit = "with `--discard-retained` the discard journal has the retained messages that the log lacks"
 
     def migrate(self, trial, *options):
-        return trial.cluster.tool("migrate", "--back", "--servers", "2", *options, check=False)
+        return trial.cluster.tool("migrate", "--back", "--retry-topic-v2", "--servers", "2", *options, check=False)
 
     def unshare(self, trial):
         server = trial.servers()[0]
