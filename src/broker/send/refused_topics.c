@@ -177,13 +177,16 @@ static const char *explain_all(struct broker *b, const struct refused_topic *top
     const char *of_largest = NULL;
     int64_t largest = 0;
     for (size_t i = 0; i < n; i++)
-        (void)map_value(&s.topics, topics[i].name, sizeof(struct map));
-    if (n)
-        (void)claims_each(b, STR_NULL, add_claim, &s);
+        if (may_be_refused(topics[i].name))
+            (void)map_value(&s.topics, topics[i].name, sizeof(struct map));
+    if (s.topics.count)
+        (void)claims_each(b, add_claim, &s);
     for (const struct refused_topic *t = topics; n && t < topics + n; t++) {
+        if (!may_be_refused(t->name))
+            continue;
         buf_clear(&text);
         explain(&text, t, &s);
-        char *own = may_be_refused(t->name) && buf_ok(&text) ? str_dupz(buf_str(&text)) : NULL;
+        char *own = buf_ok(&text) ? str_dupz(buf_str(&text)) : NULL;
         if (own == NULL || !map_put(texts, t->name, own, NULL)) {
             free(own);
         } else if (holding_protected(t->has) > largest) {
