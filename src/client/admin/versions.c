@@ -12,7 +12,7 @@ static bool is_older(struct rmq_client *c, struct str has, const char *version)
 
 /* Its status has the version too, but not every user may read that. Brokers before 0.4.0 lack this request. A server that is
  * down counts like the others, or a failover would change what a command creates. */
-static bool is_older_broker(struct rmq_client *c, const char *address, const char *version)
+bool rmq_broker_is_older(struct rmq_client *c, const char *address, const char *version)
 {
     struct err err;
     const struct json *json = rmq_ask_json(c, address, REQUEST_BODY(REQ_GET_CROCKET_VERSION, STR_NULL), &err);
@@ -27,7 +27,7 @@ const char *rmq_older_broker(struct rmq_client *c, const char *cluster, const ch
     for (const struct broker_data *b = all.brokers; b < all.brokers + all.broker_count; b++)
         for (size_t i = 0; i < b->addr_count && (cluster == NULL || str_eqz(b->cluster, cluster)); i++) {
             const char *address = arena_strz(&c->arena, b->addrs[i].addr);
-            if (address == NULL || is_older_broker(c, address, version))
+            if (address == NULL || rmq_broker_is_older(c, address, version))
                 return address ? address : c->namesrv;
         }
     return NULL;

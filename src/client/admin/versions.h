@@ -8,5 +8,6 @@
  * NULL: there is none. */
 const char *rmq_older_broker(struct rmq_client *c, const char *cluster, const char *version);
 const char *rmq_older_namesrv(struct rmq_client *c, const char *version);
+bool rmq_broker_is_older(struct rmq_client *c, const char *address, const char *version); /* the same for one broker */
 
 #endif
