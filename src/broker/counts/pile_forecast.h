@@ -18,10 +18,10 @@ struct pile {
     struct str group;
     int64_t part_bytes;
     int64_t bytes, unread, waiting; /* as in store/room_rule.h, the unread ones include all that are owed */
-    bool has_retention; /* of its own */
-    bool unread_grows;  /* with the pile; otherwise only read messages pile up */
-    double rate;        /* bytes in a millisecond, at present */
-    int64_t expected;   /* bytes by which it grows */
+    bool has_retention;             /* of its own */
+    bool unread_grows;              /* with the pile; otherwise only read messages pile up */
+    double rate;                    /* bytes in a millisecond, at present */
+    int64_t expected;               /* bytes by which it grows */
 };
 
 /* Adds another pile of the same topic to `sum`, whose group may then point into it. */

@@ -215,7 +215,8 @@ static void explain_pile(struct buf *text, const struct pile *p)
     else if (p->cause == PILE_RETRIES)
         buf_printf(text, "the retries of group %.*s take %s", STR_ARG(p->group), part);
     else if (p->cause == PILE_DEAD_LETTERS)
-        buf_printf(text, "the dead letters of group %.*s take %s until you resend or purge them", STR_ARG(p->group), part);
+        buf_printf(text, "the dead letters of group %.*s take %s until you resend or purge them", STR_ARG(p->group),
+                   part);
     else if (p->group.len)
         buf_printf(text, "group %.*s holds most of it: %s", STR_ARG(p->group), part);
     else

@@ -172,7 +172,8 @@ static int check_retries(struct migrate_findings *f, struct rmq_client *c, const
                 "here, and let the consumers finish those retries",
                 "%.*s has %lld unfinished retries%s in topics that Java's broker reads only with "
                 "enableRetryTopicV2=true: %s",
-                STR_ARG(master->name), (long long)retries, is_on ? ", and stores new ones," : "", shown_names_end(&names));
+                STR_ARG(master->name), (long long)retries, is_on ? ", and stores new ones," : "",
+                shown_names_end(&names));
     return 0;
 }
 

@@ -44,7 +44,8 @@ void find_avoided(struct migrate_findings *f, struct rmq_client *c, const struct
 void find_users(struct migrate_findings *f, struct rmq_client *c, const struct fleet *fleet);
 /* Reports what Java's brokers would not honour of topics and groups. discards: retained messages do not prevent it. */
 void find_losses(struct migrate_findings *f, struct rmq_client *c, const struct fleet *fleet, bool discards);
-#define RETRY_TOPIC_V2 "retry-topic-v2" /* the option by which the operator says that Java's brokers will have that setting */
+#define RETRY_TOPIC_V2                                                                                                 \
+    "retry-topic-v2" /* the option by which the operator says that Java's brokers will have that setting */
 /* Reports the retries of pops that Java's brokers do not deliver without enableRetryTopicV2. */
 void find_retries(struct migrate_findings *f, struct rmq_client *c, const struct fleet *fleet);
 /* Has the masters record the retained messages that Java's brokers cannot read. */

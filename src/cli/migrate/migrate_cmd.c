@@ -182,8 +182,13 @@ static int lead(struct migration *m, struct err *err)
 }
 
 static const struct option_rule rules[] = {
-    {"change", .not_with = "--leave"},    {DISCARD_RETAINED, .only = "--back"}, {"leave", .once = true},
-    {"wait", .only = "--leave --change"}, {"timeout", .only = "--change"}, {RETRY_TOPIC_V2, .only = "--back"}, {0},
+    {"change", .not_with = "--leave"},
+    {DISCARD_RETAINED, .only = "--back"},
+    {"leave", .once = true},
+    {"wait", .only = "--leave --change"},
+    {"timeout", .only = "--change"},
+    {RETRY_TOPIC_V2, .only = "--back"},
+    {0},
 };
 
 static int begin_migration(struct migration *m, struct err *err)

@@ -18,6 +18,7 @@ HTTP = ("http", "http-proxy")
 POPPING = (*GRPC, *HTTP, "java-sdk")  # their consumers always pop
 ALL = (*REMOTING, *GRPC, *HTTP, "libcrocket")
 ALL_BUT_HTTP = tuple(protocol for protocol in ALL if protocol not in HTTP)
+KEEP_THE_LOG = "full_stop", "rolling_restart", "switch_master", "partition", "hang", "all_die", "replace_machines", "rebuild_queues"
 
 
 def is_older(crocket):
@@ -65,6 +66,10 @@ class Kind:
 
     def meets_older(self):
         return any(operation.needs_older for operation in self.trial.operations) and is_older(self.trial.options.older)
+
+    def stays_in_its_log(self, *also):
+        """Whether its replica group goes on with the same log after each operation, or the operation is one of the given ones."""
+        return all(type(one).__module__.rpartition(".")[2] in (*KEEP_THE_LOG, *also) for one in self.trial.operations)
 
     def homes(self):
         masters = self.admin.masters()

@@ -8,8 +8,6 @@ from ..ledger import Must
 from . import ALL_BUT_HTTP, Kind
 
 OUTCOMES = {"committed": Must.COME, "rolled back": Must.STAY_AWAY}
-# Operations after which the half message is still where its producer expects it.
-KEEP_THE_LOG = "full_stop", "rolling_restart", "switch_master", "partition", "hang", "all_die", "replace_machines", "rebuild_queues"
 
 
 class Case(Kind):
@@ -30,7 +28,7 @@ class Case(Kind):
                 self.send(body, must, half=True)
                 self.ledger.promise(body, must, undecided=True)
         self.begun = True
-        if self.protocol == "remoting" and all(type(one).__module__.rpartition(".")[2] in KEEP_THE_LOG for one in self.trial.operations):
+        if self.protocol == "remoting" and self.stays_in_its_log():  # so the half message is where its producer expects it
             self.guessed = self.send(f"{self.topic} overridden 0", half=True)
             self.client.end_transaction(self.guessed, False, fromTransactionCheck=True)
 
