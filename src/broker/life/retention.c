@@ -22,11 +22,10 @@ enum { HOUR_MS = 3600 * 1000 };
 static const struct {
     waiting_oldest_fn *oldest;
     waiting_store_anew_fn *store_anew;
-    bool leaves_out_newest; /* of `oldest`, while room is lacking */
 } waiting[] = {
     {schedule_oldest_waiting, schedule_store_anew},
     {transactions_oldest_waiting, transactions_store_anew},
-    {pop_revive_oldest_waiting, pop_revive_store_anew, true},
+    {pop_revive_oldest_waiting, pop_revive_store_anew},
     {timer_oldest_waiting, timer_store_anew},
 };
 
@@ -58,7 +57,7 @@ static int64_t clear_below(struct broker *b, int64_t below)
     int64_t lowest = store_log_end(b->store);
     for (size_t i = 0; i < sizeof waiting / sizeof waiting[0]; i++) {
         int64_t oldest = waiting[i].oldest(b);
-        if (oldest < below || (waiting[i].leaves_out_newest && store_retention_is_urgent(b->store)))
+        if (oldest < below)
             waiting[i].store_anew(b, below);
         if (oldest < lowest)
             lowest = oldest;

@@ -1,7 +1,8 @@
 /*
  * Keeps messages in flight from retention. An open checkpoint needs its own record and those of its unacknowledged
  * messages. If one of them is in a log file that has to go, the messages are copied to the revive log, and the
- * checkpoint is stored again with their places (pop_record.h). It keeps its key and its time.
+ * checkpoint is stored again with their places (pop_record.h). It keeps its key and its time. A disk that lacks room gets
+ * only the checkpoint.
  */
 #include "broker/pop/pop_revive_int.h"
 
@@ -19,8 +20,7 @@ enum {
     /* An open checkpoint is stored again when this many records follow it in the revive log. */
     REWRITE_SPAN = 100000,
     REWRITE_AHEAD_MS = 30000, /* a checkpoint that is due sooner than this is not stored again */
-    NEW_MS = 5000,
-    WORK_MS = 500, /* how long retention waits for the revive thread, and then holds it up */
+    WORK_MS = 500,            /* how long retention waits for the revive thread, and then holds it up */
 };
 
 static void note_place(void *arg, void *user, const struct put_result *res)
@@ -122,13 +122,20 @@ static int64_t messages_from(const struct pop_revive *r, struct open_checkpoint 
     return kept_from(o->messages);
 }
 
-/* A group that works through a backlog always has new pops in the oldest file. They are copied like the others, but a disk
- * that lacks room does not wait for that. They also count as unread (ha/claims.h). */
-static bool holds_its_file(const struct pop_revive *r, const struct open_checkpoint *o)
+/* Popped messages count as unread (ha/claims.h), so `retained` takes them in any case. A second copy serves replicas that lag,
+ * and a later purge, but a backlog in flight would fill a disk that lacks room with it. Purged messages are not retained, and
+ * the original of one that has a copy may be gone. */
+static bool needs_copies(const struct pop_revive *r, const struct open_checkpoint *o)
 {
-    if (!store_retention_is_urgent(r->b->store))
+    if (!store_retention_is_urgent(r->b->store) || o->copies)
         return true;
-    return clock_wall_ms() - o->c.key.pop_time >= NEW_MS;
+    const struct cq *q = store_queue(r->b->store, o->c.key.topic, o->c.key.queue_id, false);
+    return q && o->c.key.start_offset < cq_purged(q);
+}
+
+static int64_t copied_from(const struct pop_revive *r, struct open_checkpoint *o)
+{
+    return needs_copies(r, o) ? messages_from(r, o) : WAITING_NONE;
 }
 
 static bool begin_work(struct pop_revive *r)
@@ -154,8 +161,7 @@ int64_t pop_revive_oldest_waiting(struct broker *b)
         oldest = min_i64(oldest, q->stuck ? WAITING_UNKNOWN : undelivered_oldest(b->store, q->queue, q->committed + 1));
     }
     for (struct map_slot *i = NULL; (i = map_next(&r->open.by_key, i));)
-        if (holds_its_file(r, i->value))
-            oldest = min_i64(oldest, messages_from(r, i->value));
+        oldest = min_i64(oldest, copied_from(r, i->value));
     pthread_mutex_unlock(&r->working);
     return offset_save_changes(b->offsets, &err) < 0 ? WAITING_UNKNOWN : oldest;
 }
@@ -163,13 +169,13 @@ int64_t pop_revive_oldest_waiting(struct broker *b)
 static void keep(struct pop_revive *r, struct open_checkpoint *o, int64_t below)
 {
     int64_t copies[POP_MAX_MESSAGES];
-    bool copied = false;
+    bool copied = false, is_needed = needs_copies(r, o);
     o->messages.kind = NEED_UNKNOWN; /* some may have been acknowledged since */
     for (uint32_t i = 0; i < o->c.count; i++) {
         struct msg_view v;
         struct msg m;
         copies[i] = o->copies ? o->copies[i] : -1;
-        if (kept_from(need_of(r, o, i)) >= below || revive_read(r, o, i, &v) != READ_FOUND)
+        if (!is_needed || kept_from(need_of(r, o, i)) >= below || revive_read(r, o, i, &v) != READ_FOUND)
             continue;
         struct msg_view outer;
         bool nested = copies[i] >= 0 && msg_decode(r->record.data, r->record.len, &outer) == MSG_OK;
@@ -179,8 +185,7 @@ static void keep(struct pop_revive *r, struct open_checkpoint *o, int64_t below)
             continue;
         copies[i] = at;
         copied = true;
-        if (holds_its_file(r, o))
-            r->stored_from = min_i64(r->stored_from, v.m.physical_offset);
+        r->stored_from = min_i64(r->stored_from, v.m.physical_offset);
     }
     if (copied || o->log_offset < below)
         rewrite(r, o, copied ? copies : o->copies);
@@ -196,7 +201,7 @@ void pop_revive_store_anew(struct broker *b, int64_t below)
     bool settled = progress_is_confirmed(b, r->kept_end) && store_confirmed(b->store) >= r->kept_end;
     for (struct map_slot *i = NULL; settled && clock_mono_ms() <= until && (i = map_next(&r->open.by_key, i));) {
         struct open_checkpoint *o = i->value;
-        bool stays = o->log_offset >= below && messages_from(r, o) >= below;
+        bool stays = o->log_offset >= below && copied_from(r, o) >= below;
         if (stays || ends_deleted(r, o))
             continue;
         keep(r, o, below);

@@ -806,6 +806,22 @@ static void test_early_deletion_keeps_what_waits(void **state)
     expect_no_loss();
 }
 
+static void test_a_full_disk_has_a_message_in_flight_only_once(void **state)
+{
+    static char large[FILE_SIZE / 8];
+    memset(large, 'p', sizeof large - 1);
+    send_message(c, "P", "0", "", large);
+    assert_int_equal(pop("300000"), RESP_SUCCESS);
+    int64_t file_end = fill_log_file(), end = store_log_end(f.b->store);
+    much_later(60000);
+    lack_room_below(file_end);
+    assert_true(store_log_end(f.b->store) - end < (int64_t)sizeof large / 2);
+    restart();
+    much_later(302000);
+    expect_body(RETRIES, 0, large);
+    expect_no_loss();
+}
+
 static void test_pops_go_on_while_sends_are_refused(void **state)
 {
     send_message(c, "P", "0", "", "popped");
@@ -920,6 +936,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_stalled_transactions_are_copied_rarely, setup, teardown),
         cmocka_unit_test_setup_teardown(test_a_half_message_without_a_group_waits_for_an_operator, setup, teardown),
         cmocka_unit_test_setup_teardown(test_early_deletion_keeps_what_waits, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_a_full_disk_has_a_message_in_flight_only_once, setup, teardown),
         cmocka_unit_test_setup_teardown(test_pops_go_on_while_sends_are_refused, setup, teardown),
         cmocka_unit_test_setup_teardown(test_a_message_in_flight_is_unread, setup, teardown),
         cmocka_unit_test_setup_teardown(test_pops_in_flight_end_when_their_group_leaves_the_topic, setup, teardown),
