@@ -45,6 +45,11 @@ static bool takes_too_much(int64_t bytes, int64_t room)
     return (bytes + ROOM_FACTOR - 1) / ROOM_FACTOR > room;
 }
 
+static bool is_too_large(int64_t bytes, int64_t room, const struct room_disk *disk)
+{
+    return takes_too_much(bytes, room) && bytes > disk->size / HARMLESS_PARTS;
+}
+
 bool room_may_refuse(int64_t stored, int64_t capacity)
 {
     return takes_too_much(stored, capacity - stored);
@@ -53,20 +58,23 @@ bool room_may_refuse(int64_t stored, int64_t capacity)
 struct room_verdict room_judge(struct holding **topics, size_t n, const struct room_disk *disk)
 {
     struct room_verdict v = {.room = disk->capacity};
-    int64_t freeable = disk->spare, waiting = 0;
+    int64_t freeable = disk->spare, waiting = 0, owed = 0;
     for (size_t i = 0; i < n; i++) {
         assert(topics[i]->freeable <= topics[i]->read);
         v.room -= holding_protected(topics[i]);
         freeable += topics[i]->freeable;
         waiting += topics[i]->waiting;
+        owed += holding_owed(topics[i]);
     }
 
     int64_t room = min_i64(v.room, disk->other_room);
     for (size_t i = 0; i < n; i++) {
-        int64_t bytes = room > 0 ? holding_owed(topics[i]) : holding_protected(topics[i]);
-        int64_t own_room = max_i64(room, 0) - topics[i]->waiting;
-        topics[i]->is_refused = takes_too_much(bytes, own_room) && bytes > disk->size / HARMLESS_PARTS;
-        v.is_near |= takes_too_much(holding_protected(topics[i]), own_room / 2);
+        struct holding *t = topics[i];
+        int64_t own_room = max_i64(room, 0) - t->waiting;
+        int64_t of_others = room > 0 ? owed - holding_owed(t) : 0;
+        t->is_refused = is_too_large(holding_owed(t), own_room, disk) ||
+                        is_too_large(holding_protected(t), own_room + of_others, disk);
+        v.is_near |= takes_too_much(holding_protected(t), own_room / 2);
     }
 
     int64_t of_large = freeable - mark_small(topics, n, disk->size / 100);

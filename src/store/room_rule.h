@@ -3,8 +3,8 @@
  * have on the disk now, so a restart or another replica comes to the same result. It deletes nothing, so a wrong estimate
  * costs a refusal, and never a message.
  *
- * A topic is refused while its unread messages take more than eight times the room that is left. When no room is left, the
- * read messages within its own retention count too.
+ * A topic is refused while its unread messages take more than eight times the room that is left. The read messages within
+ * its own retention count too, but as long as any room is left, the backlogs of other topics do not count against them.
  *
  * A topic's waiting messages take its room twice, because their delivery writes them again before the first copy can go.
  */

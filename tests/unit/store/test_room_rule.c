@@ -309,7 +309,7 @@ static struct situation situations[] = {
      {SHOP(0.2), {0.6, {RUNS, {COMMITS, 2, NEVER, .deleted = 100, .is_forgotten = true}}}}},
     {"an upgrade finds a group that stopped a year ago", 200, {SHOP(0.2), {0.6, {RUNS, {LAPSED, 0, NEVER, .is_forgotten = true}}}}},
     {"another program takes 80 % of the disk", 50, {SHOP(0.5), QUIET, {FLOOD(30, AWAY(30, NEVER))}}, .other = 80},
-    {"a read flood has seven days of retention", 40, {SHOP(0.5), {FLOOD(10, RUNS), .keep = 168}}},
+    {"a read flood has seven days of retention", 40, {SHOP(0.5), QUIET, {FLOOD(10, RUNS), .keep = 168}}},
     {"the replicas have disks of half the size", 30, {SHOP(0.2), QUIET, {FLOOD(10, AWAY(10, NEVER))}}, .replica = 50},
     /* The limits of the rule: nothing is lost, but somebody is refused who would not be in an ideal world. */
     {"a forgotten group stays, and nobody acts", 200,
@@ -340,6 +340,10 @@ static void the_limits_are_as_documented(void **state)
     assert_false(is_refused((struct holding){.waiting = 400}, (struct holding){0}));
     assert_true(is_refused((struct holding){.waiting = 401}, (struct holding){0}));
     assert_false(is_refused((struct holding){.promised = 30}, (struct holding){.waiting = 450}));
+    assert_false(is_refused((struct holding){.promised = 755}, (struct holding){0}));
+    assert_true(is_refused((struct holding){.promised = 756}, (struct holding){0}));
+    assert_false(is_refused((struct holding){.promised = 700}, (struct holding){.unread = 149}));
+    assert_true(is_refused((struct holding){.promised = 700}, (struct holding){.unread = 150}));
     assert_false(room_may_refuse(755, 850));
     assert_true(room_may_refuse(756, 850));
     assert_false(room_may_refuse(756, INT64_MAX));

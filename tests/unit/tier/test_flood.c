@@ -295,9 +295,9 @@ static void read_messages_go_before_a_topic_is_refused(void **state)
     assert_int_equal(begin_of(&b, "F"), 0);
 }
 
-static void a_retention_counts_only_when_no_room_is_left(void **state)
+static void a_flood_with_a_retention_leaves_room_too(void **state)
 {
-    assert_in_range(flood(&a, "LA", NULL), 38, 40);
+    assert_in_range(flood(&a, "LA", NULL), 33, 36);
     assert_int_equal(begin_of(&a, "LA"), 0);
 }
 
@@ -821,7 +821,7 @@ int main(void)
         TEST(an_unread_flood_is_refused_and_loses_nothing),
         TEST(sends_resume_as_the_backlog_drains),
         TEST(read_messages_go_before_a_topic_is_refused),
-        TEST(a_retention_counts_only_when_no_room_is_left),
+        TEST(a_flood_with_a_retention_leaves_room_too),
         TEST(the_room_of_a_replica_counts_for_some_seconds),
         TEST(dead_letters_count_for_their_topic_also_as_copies),
         TEST(only_read_messages_expire),
