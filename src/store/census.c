@@ -95,10 +95,12 @@ static void sample_log(struct log_samples *l, struct store *s, int64_t disk_size
     l->next = max_i64(l->next, max_i64(clog_min(s->log), end - disk_size));
     for (; l->next + l->stride <= end && ARRAY_ROOM(l->items, &l->cap, l->n + 1); l->next += l->stride) {
         struct msg_view v;
-        /* Equal distances could always hit the same message of a pattern. */
-        uint64_t jitter = ((uint64_t)l->next * UINT64_C(0x9E3779B97F4A7C15) >> 24) % (uint64_t)l->stride;
         /* Old files are not in memory, and the disk is busy: there one read stands for several samples. */
-        if (end - l->next > l->stride * FINE_SAMPLES && l->n % COARSE) {
+        bool is_coarse = end - l->next > l->stride * FINE_SAMPLES;
+        /* Equal distances could always hit the same message of a pattern, or the first records of a log. */
+        uint64_t span = (uint64_t)l->stride * (is_coarse ? COARSE : 1);
+        uint64_t jitter = (((uint64_t)l->next + 1) * UINT64_C(0x9E3779B97F4A7C15) >> 24) % span;
+        if (is_coarse && l->n % COARSE) {
             l->items[l->n] = l->items[l->n - 1];
             l->n++;
         } else if (store_record_around(s, l->next + (int64_t)jitter, &record, &v)) {

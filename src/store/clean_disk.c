@@ -11,6 +11,7 @@
 enum {
     TURN_MS = 10000,    /* for how long the others wait for a store whose turn it is */
     RELEASE_MS = 10000, /* for how long readers or the file system may hold the space of a deleted file */
+    CLOSING_MS = 1000,  /* and for how long they usually do */
     /* If the space is not released, small topics keep their messages for so long, and for twice as long after each further try. */
     FIRST_PAUSE_MS = 60000,
 };
@@ -136,6 +137,7 @@ void clean_disk_need_room(struct store *s)
 struct disk_sums {
     int64_t closed_files, files, logs, copies;
     int64_t copying;    /* the files that go as soon as their copies are written */
+    int64_t creating;   /* the next files that are not ready yet */
     int64_t coming;     /* the files that will be created within AHEAD_MS */
     uint64_t deletions; /* as in struct shared_disk */
     int64_t stores;
@@ -154,6 +156,7 @@ static struct disk_sums sums_of(const struct store *of)
         sums.coming += (clog_max(s->log) % size + m->growth) / size * size;
         sums.copies += k ? k->bytes : 0;
         sums.files += (int64_t)clog_files(s->log) * size;
+        sums.creating += clog_files(s->log) == clog_segments(s->log) ? size : 0;
         sums.logs += clog_max(s->log) - clog_min(s->log);
         sums.copying += m->is_copying ? size : 0;
         sums.stores++;
@@ -253,6 +256,20 @@ static bool follow_release(struct store *s, const struct disk_sums *sums, struct
     return waited_ms < RELEASE_MS;
 }
 
+/* A file that is being created, copied or released looks like another program's. If the room followed that, it would admit a
+ * flood in one moment and refuse healthy topics in the next. So the last result stands as far as such files explain the rest. */
+static int64_t settle_foreign(struct store *s, const struct disk_sums *sums, int64_t measured)
+{
+    struct shared_disk *d = lock_disk(s);
+    int64_t in_transit = sums->creating + sums->copying + d->unreleased;
+    if (clock_mono_ms() - d->progress_ms < CLOSING_MS) /* `unreleased` is unsure while several stores delete at once */
+        in_transit += sums->stores * clog_segment_size(s->log);
+    int64_t foreign = max_i64(min_i64(measured, max_i64(d->foreign, measured - in_transit)), 0);
+    d->foreign = foreign;
+    pthread_mutex_unlock(&d->lock);
+    return foreign;
+}
+
 void clean_disk_measure(struct store *s, const struct clean_rules *rules, struct clean_state *state)
 {
     const struct store_keeper *k = s->cleaner.keeper;
@@ -265,16 +282,14 @@ void clean_disk_measure(struct store *s, const struct clean_rules *rules, struct
     state->other_bytes = state->total - state->usable - sums.files - sums.copies;
     state->is_exact = state->log_ratio >= 0 && has_one_disk(s);
     int64_t usable = state->usable;
-    /* Space that is about to be released counts as free. Otherwise the next file would go for nothing, and a copy would count
-     * as another program's file. */
+    /* Space that is about to be released counts as free. Otherwise the next file would go for nothing. */
     int64_t soon_free = (follow_release(s, &sums, state) ? state->unreleased : 0) + sums.copying;
     if (state->is_exact && soon_free) {
         usable = min_i64(usable + soon_free, state->total);
-        used = state->total - usable;
         state->log_ratio = clean_ratio(state->total, usable);
         state->no_room &= !disk_fits_log_file(state->total, usable, state->file_size);
     }
-    state->foreign = max_i64(used - sums.files - sums.copies, 0);
+    state->foreign = settle_foreign(s, &sums, used - sums.files - sums.copies);
     state->stored = sums.logs + sums.copies;
     state->stores = sums.stores;
     state->replica_is_full = sums.has_replica_room;

@@ -21,6 +21,7 @@ struct shared_disk {
     struct list members;
     uint64_t offers, deletions; /* they are counted */
     int64_t progress_ms;        /* when it began to lack room, or last got some */
+    int64_t foreign;            /* as in struct clean_state, at the last measurement */
     /* What was deleted and is not free yet, what other files had without it, since when it is awaited, and for how long. */
     int64_t unreleased, other_bytes, unreleased_since, pause_ms;
 };
