@@ -8,6 +8,7 @@ import re
 import time
 
 from harness.machines import run, until
+from harness.protocols import Refused
 from harness.protocols.frames import Connection
 from harness.protocols.remoting import SEND
 from harness.servers import crocket, lines, output, says, servers
@@ -76,9 +77,10 @@ until(lambda: not {"disk-will-fill", "disk-large-topics"} & set(findings()), 40,
 print("open transactions")
 start("open")
 crocket("create topic payments")
-with contextlib.closing(Connection("127.0.0.1:10911")) as connection:
+# Waiting messages are refused from 40 % on, as soon as the broker has counted them.
+with contextlib.closing(Connection("127.0.0.1:10911")) as connection, contextlib.suppress(Refused):
     for _ in range(1400):
         header = dict(a="shop", b="payments", c="TBW102", d=1, e=0, f=4, g=int(time.time() * 1000), h=0, i="TRAN_MSG\1true\2PGROUP\1shop\2")
         connection.ask(SEND, header, bytes(50000))
-await_finding("disk-will-fill", "growing: payments")
+await_finding("topic-refused", "payments is refused: its messages that wait")
 assert "purge" not in output("doctor")
