@@ -21,7 +21,7 @@ from harness.isolation import Aborted, isolated
 from harness.protocols import FAILURES, Refused, patiently
 from harness.protocols.remoting import Broker, Remoting
 
-from ..flood import BEHIND_FILES_PER_S, DISK, FILE, Pace, is_full_disk, is_refusal_of, log_files, log_start, put, stored
+from ..flood import BEHIND_FILES_PER_S, DISK, FILE, FILES_PER_S, Pace, is_full_disk, is_refusal_of, log_files, log_start, put, stored
 from ..operations import SMALL_FILES
 from . import chosen_of, conclude, report
 
@@ -33,6 +33,8 @@ NEARLY_FULL_PERCENT = 80
 LOWEST_PERCENT = 75  # 85, less a file of each broker and a margin
 WAIT_S, WAIT_LEVEL = 540, 13  # longer than a flood, and a step of the clock that brokers accept
 WAITING_FILES_PER_S = 0.5  # storing messages anew takes seconds, however small the files are
+# Three brokers store about 0.75 files a second anew. Traffic of a quarter of that is refused for a time (decision 33).
+BEHIND_WAITING_FILES_PER_S = 0.075
 COMPARE_S = 15  # for a replica to fetch retained messages from a new master
 FLOOD = "clicks"  # its group has stopped
 BUSY = "views"  # its group keeps up
@@ -257,11 +259,12 @@ def twice_over(run: Run) -> None:
     run.check("archive", "orders", "audit", losing=(BUSY, "payments"))
 
 
-def write_behind(run: Run, *full: int) -> None:
+def write_behind(run: Run, *full: int, files_per_s: float = BEHIND_FILES_PER_S) -> None:
     """The healthy topic goes on until these machines, or all, have had to delete files with the backlog."""
-    run.pace = Pace(files_per_s=BEHIND_FILES_PER_S)
     machines = [run.cluster[number] for number in full or MACHINES]
     for _ in range(DISK // FILE):
+        is_near = max(machine.disk.percent() for machine in machines) >= LOWEST_PERCENT
+        run.pace = Pace(files_per_s=files_per_s if is_near else BEHIND_FILES_PER_S)
         run.write(FILE, views=8)
         if all(log_start(machine, group) >= DISK // 10 for machine in machines for group in GROUPS):
             break
@@ -355,16 +358,20 @@ def new_replicas(run: Run) -> None:
 
 
 def long_retention(run: Run, has_expired: bool) -> None:
-    """The flood has a retention of its own. So has a large topic that is read, which is in the log, or already in `retained`."""
+    """The flood has a retention of its own. So has a large topic that is read, which is in the log, or already in `retained`.
+    That topic may be refused too (decision 33), so it gets no messages during the flood."""
     run.start(f"{FLOOD} --retention 7d", "ledger --retention 30d", "orders", "jobs")
     dead_letters = run.make_dead_letters("jobs")
     run.read["ledger"] = set()
-    run.write(0.25 * DISK, ledger=8)
+    run.write(0.18 * DISK, ledger=8)
     if has_expired:
         expire_logs(run)
     run.stop_group("orders")
-    run.write(0.55 * DISK, clicks=60, orders=1, ledger=1)
-    run.check_refusals()
+    run.write(0.35 * DISK, clicks=60, orders=1)
+    # The flood is refused with 5 % of the disk as room, and the count is up to two seconds old.
+    run.pace = Pace(files_per_s=FILES_PER_S / 4)
+    run.write(0.2 * DISK, clicks=60, orders=1)
+    run.check_refusals(f"crocket set topic {FLOOD} --retention")
     write_behind(run)
     run.check_disks()
     run.check("ledger", "orders", FLOOD, dead_letters)
@@ -429,7 +436,7 @@ def waiting(run: Run, **delay: int) -> None:
         run.pace = Pace(files_per_s=WAITING_FILES_PER_S)
         run.write(0.5 * DISK, clicks=60, timed=1, delayed=1)
         run.check_refusals("wait for a delay")
-        write_behind(run)
+        write_behind(run, files_per_s=BEHIND_WAITING_FILES_PER_S)
     else:
         run.write(0.6 * DISK, views=60, timed=1, delayed=1)
         run.pace = Pace(files_per_s=WAITING_FILES_PER_S)
@@ -498,8 +505,6 @@ def popped_flood(run: Run) -> None:
     run.start(FLOOD, "popped", "audit")
     run.write(1, popped=4)
     run.take("popped", lambda: client.receive("popped", "g-popped", WAIT_S))
-    # Brokers store the popped messages of the next 15 s of deletions anew. At the usual pace those are 60 % of the disk.
-    run.pace = Pace(files_per_s=WAITING_FILES_PER_S)
     for _ in range(70):
         run.write(0.012 * DISK, clicks=25, audit=1)
         while patiently(lambda: list(client.receive(FLOOD, "stuck", 7200))):
