@@ -49,13 +49,15 @@ static void a_pile_that_stands_still_is_refused_only_because_of_another(void **s
     assert_int_equal(seconds((struct pile[]){growing(40), still}, 2, 0, 1), 22);
 }
 
-static void read_messages_within_a_retention_may_take_all_the_room(void **state)
+static void read_messages_within_a_retention_are_judged_without_other_backlogs(void **state)
 {
     struct pile read = growing(500);
     read.has_retention = true;
     read.unread = 0;
     read.unread_grows = false;
-    assert_int_equal(seconds(&read, 1, 0, 0), 350);
+    assert_int_equal(seconds(&read, 1, 0, 0), 255);
+    const struct pile archive = {.bytes = 700 * UNIT, .has_retention = true};
+    assert_int_equal(seconds((struct pile[]){archive, growing(70)}, 2, 0, 1), 63);
 }
 
 static void waiting_messages_are_reported_halfway_to_two_fifths(void **state)
@@ -80,7 +82,7 @@ int main(void)
         cmocka_unit_test(one_topic_is_reported_halfway_to_three_quarters),
         cmocka_unit_test(other_files_and_other_piles_take_the_room),
         cmocka_unit_test(a_pile_that_stands_still_is_refused_only_because_of_another),
-        cmocka_unit_test(read_messages_within_a_retention_may_take_all_the_room),
+        cmocka_unit_test(read_messages_within_a_retention_are_judged_without_other_backlogs),
         cmocka_unit_test(waiting_messages_are_reported_halfway_to_two_fifths),
         cmocka_unit_test(a_pile_is_expected_to_double_at_most),
     };
