@@ -204,23 +204,27 @@ static void add_pile(void *arg, const struct pile *p)
     pile_add(sum, &copy);
 }
 
-static void explain_pile(struct buf *text, const struct pile *p)
+/* Each sentence stands whole, so that the console can translate it. */
+static void explain_pile(struct buf *text, const struct pile *p, int64_t ms)
 {
-    char size[SIZE_TEXT];
+    const char *time = time_text(ms / 60000, (char[TIME_TEXT]){0});
     const char *part = size_text(p->part_bytes, (char[SIZE_TEXT]){0});
     if (p->has_retention && p->unread < p->bytes / 2)
-        buf_printf(text, "its retention keeps %s", size_text(p->bytes, size));
+        buf_printf(text, "topic %.*s within %s; its retention keeps %s", STR_ARG(p->topic), time,
+                   size_text(p->bytes, (char[SIZE_TEXT]){0}));
     else if (p->cause == PILE_WAITING)
-        buf_printf(text, "its delayed messages take %s", part);
+        buf_printf(text, "topic %.*s within %s; its delayed messages take %s", STR_ARG(p->topic), time, part);
     else if (p->cause == PILE_RETRIES)
-        buf_printf(text, "the retries of group %.*s take %s", STR_ARG(p->group), part);
+        buf_printf(text, "topic %.*s within %s; the retries of group %.*s take %s", STR_ARG(p->topic), time,
+                   STR_ARG(p->group), part);
     else if (p->cause == PILE_DEAD_LETTERS)
-        buf_printf(text, "the dead letters of group %.*s take %s until you resend or purge them", STR_ARG(p->group),
-                   part);
+        buf_printf(text, "topic %.*s within %s; the dead letters of group %.*s take %s until you resend or purge them",
+                   STR_ARG(p->topic), time, STR_ARG(p->group), part);
     else if (p->group.len)
-        buf_printf(text, "group %.*s holds most of it: %s", STR_ARG(p->group), part);
+        buf_printf(text, "topic %.*s within %s; group %.*s holds most of it: %s", STR_ARG(p->topic), time,
+                   STR_ARG(p->group), part);
     else
-        buf_printf(text, "no group reads its %s", part);
+        buf_printf(text, "topic %.*s within %s; no group reads its %s", STR_ARG(p->topic), time, part);
 }
 
 static void report_refusal(struct disk_forecast *f)
@@ -236,10 +240,8 @@ static void report_refusal(struct disk_forecast *f)
     const struct pile *p = pile_refused_first(sums.items, sums.count, room, &ms);
     if (p && !refused_topics_admit(f->b->refused, p->topic, &(struct refusal){0})) /* that has its own finding */
         p = NULL;
-    if (p) {
-        buf_printf(&text, "topic %.*s within %s; ", STR_ARG(p->topic), time_text(ms / 60000, (char[TIME_TEXT]){0}));
-        explain_pile(&text, p);
-    }
+    if (p)
+        explain_pile(&text, p, ms);
     set_trouble(f, TROUBLE_TOPIC_WILL_BE_REFUSED, p != NULL, &text);
     arena_free(&sums.arena);
 }
