@@ -31,7 +31,9 @@ void clients_setup(struct clients *c)
         make_topic(c, &topic_facts[i]);
     for (size_t i = 0; i < sizeof groups / sizeof groups[0]; i++) {
         char body[200];
-        snprintf(body, sizeof body, "{\"groupName\":\"%s\"}", groups[i]);
+        /* GTAG pulls with other filters than it subscribes to, so after a start it would wait for a member that is none. */
+        snprintf(body, sizeof body, "{\"groupName\":\"%s\",\"attributes\":{%s}}", groups[i],
+                 strcmp(groups[i], "GTAG") == 0 ? "\"+consume.filter.conflict\":\"skip\"" : "");
         must(c, peer_ask(c->w, 0, REQ_UPDATE_AND_CREATE_SUBSCRIPTIONGROUP, str_from(body), NULL), groups[i]);
     }
 }
