@@ -200,7 +200,8 @@ class Trial:
         # The consumers of real libraries hold their queues, and are paused during an operation.
         paused = [f"-{library}-" for library in ("libcrocket", *libraries.LIBRARIES)]
         idle = [f for f in found if f.get("name") == "queue-blocked" and any(word in f["text"] for word in paused)]
-        return [f["text"] for f in found if f["kind"] != "note" and f.get("name") not in expected and f not in idle]
+        intended = [f for f in found if f.get("name") == "subscriptions-differ" and "g-differing-filters-" in f["text"]]  # of that kind
+        return [f["text"] for f in found if f["kind"] != "note" and f.get("name") not in expected and f not in idle + intended]
 
     def ask_doctor(self, when):
         if any(case.ledger.missing() for case in self.cases) and when == AT_THE_END:
