@@ -240,7 +240,7 @@ static bool survey(struct backlogs *all, struct survey *s)
     struct collection c = {s};
     struct str *topics;
     size_t n = 0;
-    s->failed |= claims_each(s->b, add_claim, &c) != OFFSETS_KNOWN;
+    s->failed |= claims_each(s->b, STR_NULL, add_claim, &c) != OFFSETS_KNOWN;
     for (struct map_slot *slot = NULL; !s->failed && (slot = map_next(&s->queues, slot));) {
         measure_queue(s, all->last, slot->value);
         s->failed |= repeater_stopping(&all->repeater);

@@ -47,6 +47,7 @@ struct topic_claims {
 
 struct claim_search {
     struct broker *b;
+    struct str topic;
     claim_fn *fn;
     void *arg;
     struct claim_offsets offsets;
@@ -139,7 +140,7 @@ static void sort_holdings(struct claim_search *u, struct topic_claims *c, struct
 
 static void copy_offsets(struct claim_search *u)
 {
-    for (struct offset_holding *h = offset_holdings(u->offsets.table, &u->arena), *next; h; h = next) {
+    for (struct offset_holding *h = offset_holdings(u->offsets.table, u->topic, &u->arena), *next; h; h = next) {
         struct topic_claims *c = map_get(&u->topics, h->topic);
         if (c == NULL && (!(c = arena_calloc(&u->arena, sizeof *c)) || !map_put(&u->topics, h->topic, c, NULL))) {
             u->is_unknown = true;
@@ -277,7 +278,7 @@ static void add_pop(struct claim_search *u, enum read_verdict found, const struc
     if (type != POP_RECORD_CHECKPOINT || r.checkpoint.count == 0 || k->elsewhere)
         return;
     const struct cq *q = store_queue(u->b->store, k->topic, k->queue_id, false);
-    if (q && pop_holds(u, k, v->m.physical_offset))
+    if (q && (str_is_null(u->topic) || str_eq(u->topic, k->topic)) && pop_holds(u, k, v->m.physical_offset))
         report(u, q, k->group, k->start_offset, CLAIM_HOLDS);
 }
 
@@ -301,17 +302,20 @@ static void add_pops(void *arg, struct cq *q)
     }
 }
 
-enum read_offsets claims_each(struct broker *b, claim_fn *fn, void *arg)
+enum read_offsets claims_each(struct broker *b, struct str topic, claim_fn *fn, void *arg)
 {
     const struct topic *revive = b->pop ? b->pop->revive_topic : NULL;
     if (revive == NULL || broker_waits(b))
         return OFFSETS_UNKNOWN;
-    struct claim_search u = {b, fn, arg, claim_offsets_get(b)};
+    struct claim_search u = {b, topic, fn, arg, claim_offsets_get(b)};
     if (u.offsets.table == NULL)
         return OFFSETS_ASSUMED;
     /* In this order: a pop that has moved an offset has its record by now. */
     copy_offsets(&u);
-    store_each_queue(b->store, add_queue, &u);
+    if (topic.ptr)
+        store_each_queue_of(b->store, topic, add_queue, &u);
+    else
+        store_each_queue(b->store, add_queue, &u);
     store_each_queue_of(b->store, revive->name, add_pops, &u);
     u.is_unknown |= !arena_ok(&u.arena);
     claim_offsets_release(u.offsets);

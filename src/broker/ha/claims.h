@@ -35,8 +35,9 @@ struct claim {
 /* A group can have several claims in one queue, of which the lowest counts. */
 typedef void claim_fn(void *arg, const struct claim *c);
 
-/* Calls fn for all claims. Unless the result is OFFSETS_KNOWN, claims may be missing, and every message counts as unread. */
-enum read_offsets claims_each(struct broker *b, claim_fn *fn, void *arg);
+/* Calls fn for the claims on a topic, or on all topics if that is null. Unless the result is OFFSETS_KNOWN, claims may be
+ * missing, and every message counts as unread. */
+enum read_offsets claims_each(struct broker *b, struct str topic, claim_fn *fn, void *arg);
 
 /* Returns whether a group has a consumer for the topic, or has pulled it since this broker's start. */
 bool claims_group_reads(struct broker *b, const struct offset_holding *h);

@@ -134,7 +134,7 @@ static void pass_claim(void *listener, const struct claim *c)
 
 enum read_offsets long_lived_each_claim(void *broker, tier_claim_fn *fn, void *arg)
 {
-    return claims_each(broker, pass_claim, &(struct claim_listener){fn, arg});
+    return claims_each(broker, STR_NULL, pass_claim, &(struct claim_listener){fn, arg});
 }
 
 bool long_lived_is_known(void *broker, struct str topic)

@@ -167,7 +167,7 @@ void claim_upkeep_step(struct claim_upkeep *k, struct broker *b)
     if (!clock_due(clock_mono_ms(), &k->next_ms, CLAIM_UPKEEP_MS))
         return;
     struct arena a = {0};
-    const struct offset_holding *all = offset_holdings(b->offsets, &a);
+    const struct offset_holding *all = offset_holdings(b->offsets, STR_NULL, &a);
     if (arena_ok(&a)) {
         for (const struct offset_holding *h = all; h; h = h->next) {
             if (is_outdated(b, h, &a))

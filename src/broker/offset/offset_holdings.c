@@ -48,10 +48,31 @@ static void copy_entry(void *arg, struct shard *s, struct offset_entry *e)
     c->first = h;
 }
 
-struct offset_holding *offset_holdings(struct offset_manager *m, struct arena *a)
+static void copy_named(struct offset_manager *m, struct holdings_copy *c, struct str topic, const struct str *names,
+                       size_t n)
+{
+    for (size_t i = 0; i < n && arena_ok(c->arena); i++) {
+        struct offset_locked at = {0};
+        at.shard = offset_lock_entry(m, names[i], topic, false, &at.entry);
+        if (at.entry)
+            copy_entry(c, at.shard, at.entry);
+        offset_unlock(&at);
+    }
+}
+
+struct offset_holding *offset_holdings(struct offset_manager *m, struct str topic, struct arena *a)
 {
     struct holdings_copy c = {a};
-    offset_each_entry(m, copy_entry, &c);
+    struct str *names;
+    size_t n;
+    if (str_is_null(topic)) {
+        offset_each_entry(m, copy_entry, &c);
+        return c.first;
+    }
+    offset_groups_of(m, topic, a, &names, &n);
+    copy_named(m, &c, topic, names, n);
+    offset_runs_of(m, topic, a, &names, &n);
+    copy_named(m, &c, topic, names, n);
     return c.first;
 }
 

@@ -37,8 +37,9 @@ struct offset_holding {
     struct held_queue queues[]; /* sorted by id */
 };
 
-/* Returns all holdings. One that changes meanwhile may come twice. They are complete if arena_ok(a). Not on an event loop. */
-struct offset_holding *offset_holdings(struct offset_manager *m, struct arena *a);
+/* Returns the holdings of a topic, or of all if that is null. One that changes meanwhile may come twice. They are complete
+ * if arena_ok(a). Not on an event loop. */
+struct offset_holding *offset_holdings(struct offset_manager *m, struct str topic, struct arena *a);
 const struct held_queue *holding_queue(const struct offset_holding *h, int32_t queue_id); /* NULL: it has none */
 
 /* ---- marks ---- */

@@ -180,7 +180,7 @@ static const char *explain_all(struct broker *b, const struct refused_topic *top
         if (may_be_refused(topics[i].name))
             (void)map_value(&s.topics, topics[i].name, sizeof(struct map));
     if (s.topics.count)
-        (void)claims_each(b, add_claim, &s);
+        (void)claims_each(b, STR_NULL, add_claim, &s);
     for (const struct refused_topic *t = topics; n && t < topics + n; t++) {
         if (!may_be_refused(t->name))
             continue;

@@ -835,14 +835,14 @@ static void test_pops_go_on_while_sends_are_refused(void **state)
 
 static void note_read(void *lowest, const struct claim *claim)
 {
-    if (str_eqz(cq_topic(claim->q), "P") && claim->kind == CLAIM_HOLDS && claim->offset < *(int64_t *)lowest)
+    if (claim->kind == CLAIM_HOLDS && claim->offset < *(int64_t *)lowest)
         *(int64_t *)lowest = claim->offset;
 }
 
 static int64_t read_below(void)
 {
     int64_t lowest = INT64_MAX;
-    assert_int_equal(claims_each(f.b, note_read, &lowest), OFFSETS_KNOWN);
+    assert_int_equal(claims_each(f.b, STR_LIT("P"), note_read, &lowest), OFFSETS_KNOWN);
     return lowest;
 }
 

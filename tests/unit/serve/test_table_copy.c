@@ -487,7 +487,7 @@ static void test_a_late_page_lacks_only_what_was_deleted(void **state)
 
 static void note_claim(void *held, const struct claim *c)
 {
-    if (str_eq(cq_topic(c->q), T) && c->kind == CLAIM_HOLDS)
+    if (c->kind == CLAIM_HOLDS)
         *(int64_t *)held = c->offset;
 }
 
@@ -495,7 +495,7 @@ static void note_claim(void *held, const struct claim *c)
 static int64_t held_on_slave(void)
 {
     int64_t held = INT64_MAX;
-    return claims_each(slave.b, note_claim, &held) == OFFSETS_KNOWN ? held : -1;
+    return claims_each(slave.b, T, note_claim, &held) == OFFSETS_KNOWN ? held : -1;
 }
 
 /* As when it lacks room for the log. */

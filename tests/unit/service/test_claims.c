@@ -86,11 +86,14 @@ static void note_claim(void *arg, const struct claim *c)
         w->lowest = c->offset < w->lowest ? c->offset : w->lowest;
 }
 
+/* The search of one topic has to agree with that of all. */
 static int64_t lowest(const char *topic, const char *group, enum claim_kind kind)
 {
-    struct wanted w = {str_from(topic), group, kind, NOTHING};
-    assert_int_equal(claims_each(bare.b, note_claim, &w), OFFSETS_KNOWN);
-    return w.lowest;
+    struct wanted one = {str_from(topic), group, kind, NOTHING}, all = one;
+    assert_int_equal(claims_each(bare.b, one.topic, note_claim, &one), OFFSETS_KNOWN);
+    assert_int_equal(claims_each(bare.b, STR_NULL, note_claim, &all), OFFSETS_KNOWN);
+    assert_int_equal(one.lowest, all.lowest);
+    return one.lowest;
 }
 
 static int64_t held(const char *topic, const char *group)
@@ -232,13 +235,13 @@ static void a_replica_needs_fresh_offsets(void **state)
     join("G", "T", 2);
     background_stop(bare.b);
     pretend_role(bare.b, ROLE_SLAVE);
-    assert_int_equal(claims_each(bare.b, note_claim, &w), OFFSETS_ASSUMED);
+    assert_int_equal(claims_each(bare.b, T, note_claim, &w), OFFSETS_ASSUMED);
     claims_note_copy(bare.b, clock_mono_ms());
     assert_int_equal(held("T", "G"), 2);
     clock_forward(CLAIMS_FRESH_MS);
-    assert_int_equal(claims_each(bare.b, note_claim, &w), OFFSETS_ASSUMED);
+    assert_int_equal(claims_each(bare.b, T, note_claim, &w), OFFSETS_ASSUMED);
     assert_int_equal(claims_take_preview(bare.b, STR_LIT("{}"), clock_mono_ms(), &err), -1);
-    assert_int_equal(claims_each(bare.b, note_claim, &w), OFFSETS_ASSUMED);
+    assert_int_equal(claims_each(bare.b, T, note_claim, &w), OFFSETS_ASSUMED);
     pretend_role(bare.b, ROLE_ASYNC_MASTER);
 }
 
