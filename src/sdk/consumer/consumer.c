@@ -145,8 +145,7 @@ crocket_consumer *crocket_consumer_new(crocket_client *client, const char *group
     init(k);
     if (read_time(k->part.conf.consumeTimestamp, &k->from_time_ms)) {
         if (k->broadcast) /* broadcast consumers save their offsets in a file */
-            k->local = local_open(k->part.conf.localOffsetStoreDir, k->part.conf.instanceName,
-                                  core_client_id(k->part.core), k->data.group);
+            k->local = local_open(&k->part.conf, core_client_id(k->part.core), k->data.group);
         return k;
     }
     fail(err, CROCKET_INVALID, FOR_GOOD, "consumeTimestamp=%s is not a time: write it as 20261231235959",

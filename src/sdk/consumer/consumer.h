@@ -290,18 +290,20 @@ struct consumer_subscription *consumer_topic(crocket_consumer *k, struct str top
 
 /*
  * Offsets of broadcast consumers. Each member of a group keeps its own in a file, with the format and path of Java's
- * clients: DIR/CLIENT_ID/GROUP/offsets.json. Without an instanceName there is no file, as no later process would have
- * that client id.
+ * clients: DIR/CLIENT_ID/GROUP/offsets.json. Without an instanceName no later process has that client id, so the member
+ * locks the first free one of some numbered files instead. Such a member has no file if it begins at the first message: it
+ * misses nothing, and may be filling a cache at each start.
  *
  * Ownership: from local_open to local_close. Threads: the event loop, except for local_open, local_write and
  * local_close.
  */
 struct local;
 
-struct local *local_open(const char *dir, const char *instance, struct str client_id,
-                         struct str group); /* returns NULL when out of memory */
+/* Returns NULL when out of memory. */
+struct local *local_open(const struct client_conf *conf, struct str client_id, struct str group);
 void local_close(struct local *l);
 int64_t local_offset(const struct local *l, const crocket_queue *queue); /* returns -1 if no offset is saved */
+bool local_had_topic(const struct local *l, const char *topic); /* an earlier process has saved offsets in it */
 void local_note(struct local *l, const crocket_queue *queue, int64_t offset);
 
 /* Returns the new text of the file if offsets have changed since the last call, otherwise NULL. local_write writes the

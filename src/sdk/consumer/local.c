@@ -1,18 +1,25 @@
 #include "sdk/consumer/consumer.h"
 
 #include "base/array.h"
+#include "base/codec/crc.h"
 #include "base/log.h"
 #include "model/message_queue.h"
 #include "os/fs.h"
 #include "os/saved_file.h"
 #include "sdk/queue.h"
 
+#include <errno.h>
+#include <stdio.h>
 #include <stdlib.h>
+
+enum { MEMBERS_MAX = 1024 }; /* of one group on one machine, without an instanceName */
 
 struct local {
     char *path; /* path of offsets.json; NULL if offsets are not saved */
+    int lock;   /* descriptor that keeps other members from that file; -1: none */
     bool changed;
     size_t count, room;
+    size_t loaded; /* so many entries, from the first on, come from the file */
     struct local_entry {
         const crocket_queue *queue;
         int64_t offset;
@@ -36,6 +43,14 @@ int64_t local_offset(const struct local *l, const crocket_queue *queue)
 {
     const struct local_entry *e = l ? find_entry(l, queue) : NULL;
     return e ? e->offset : -1;
+}
+
+bool local_had_topic(const struct local *l, const char *topic)
+{
+    for (size_t i = 0; l && i < l->loaded; i++)
+        if (strcmp(l->at[i].queue->topic, topic) == 0)
+            return true;
+    return false;
 }
 
 void local_note(struct local *l, const crocket_queue *queue, int64_t offset)
@@ -70,6 +85,7 @@ static void read_text(struct local *l, struct str text)
                 local_note(l, queue, offsets[i].offset);
         }
     l->changed = false;
+    l->loaded = l->count;
     arena_free(&a);
 }
 
@@ -83,7 +99,7 @@ static void read_file(struct local *l)
     free(text);
 }
 
-static char *path_of(const char *dir, struct str client_id, struct str group)
+static char *path_of(const char *dir, struct str member, struct str group, const char *file)
 {
     struct buf path = {0};
     const char *home = getenv("HOME");
@@ -91,18 +107,60 @@ static char *path_of(const char *dir, struct str client_id, struct str group)
         buf_printf(&path, "%s", dir);
     else
         buf_printf(&path, "%s/.rocketmq_offsets", home ? home : ".");
-    buf_printf(&path, "/%.*s/%.*s/offsets.json", STR_ARG(client_id), STR_ARG(group));
+    buf_printf(&path, "/%.*s/%.*s/%s", STR_ARG(member), STR_ARG(group), file);
     char *text = buf_ok(&path) ? str_dupz(buf_str(&path)) : NULL;
     buf_free(&path);
     return text;
 }
 
-struct local *local_open(const char *dir, const char *instance, struct str client_id, struct str group)
+/* Returns the descriptor that holds the lock, -EAGAIN if another member has it, or another negative errno value. */
+static int take_lock(const char *path)
+{
+    const struct fs *fs = fs_real();
+    int rc = path ? saved_file_make_folder(path) : -ENOMEM;
+    const int fd = rc ? rc : fs->open(fs, path, FS_WRITE | FS_CREATE);
+    if (fd < 0 || (rc = fs->lock(fs, fd)) == 0)
+        return fd;
+    (void)fs->close(fs, fd);
+    return rc;
+}
+
+/* Takes the first file of the group that no running member has. Its folder is named after the name servers, since the
+ * offsets of one cluster would skip messages in another. */
+static void take_free_file(struct local *l, const struct client_conf *conf, struct str group)
+{
+    const char *servers = conf->namesrvAddr && *conf->namesrvAddr ? conf->namesrvAddr : getenv("NAMESRV_ADDR");
+    const struct str cluster = str_from(servers ? servers : "");
+    char member[40];
+    int fd = -EAGAIN;
+    for (int number = 0; fd == -EAGAIN && number < MEMBERS_MAX; number++) {
+        snprintf(member, sizeof member, "crocket-%08x#%d", (unsigned)crc32_message(cluster.ptr, cluster.len), number);
+        char *path = path_of(conf->localOffsetStoreDir, str_from(member), group, "lock");
+        fd = take_lock(path);
+        if (fd < 0 && (fd != -EAGAIN || number + 1 == MEMBERS_MAX))
+            LOG(LOG_WARN, "consumer",
+                "group %.*s cannot save its offsets, so it misses what is sent while it does not run: cannot lock %s: %s. "
+                "Set localOffsetStoreDir to a folder that it may write",
+                STR_ARG(group), path ? path : "its file", strerror(-fd));
+        free(path);
+    }
+    if (fd < 0)
+        return;
+    l->lock = fd;
+    l->path = path_of(conf->localOffsetStoreDir, str_from(member), group, "offsets.json");
+}
+
+struct local *local_open(const struct client_conf *conf, struct str client_id, struct str group)
 {
     struct local *l = calloc(1, sizeof *l);
-    if (l && instance && *instance)
-        l->path = path_of(dir, client_id, group);
-    if (l && l->path)
+    if (l == NULL)
+        return NULL;
+    l->lock = -1;
+    if (conf->instanceName && *conf->instanceName)
+        l->path = path_of(conf->localOffsetStoreDir, client_id, group, "offsets.json");
+    else if (conf->consumeFromWhere != CONSUME_FROM_FIRST)
+        take_free_file(l, conf, group);
+    if (l->path)
         read_file(l);
     return l;
 }
@@ -111,6 +169,8 @@ void local_close(struct local *l)
 {
     if (l == NULL)
         return;
+    if (l->lock >= 0)
+        (void)fs_real()->close(fs_real(), l->lock);
     free(l->path);
     free(l->at);
     free(l);

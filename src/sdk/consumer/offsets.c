@@ -128,6 +128,8 @@ void offset_find(struct process_queue *q)
         int64_t offset = local_offset(k->local, q->queue);
         if (offset >= 0)
             begin_at(q, offset);
+        else if (local_had_topic(k->local, q->queue->topic)) /* the queue was added since */
+            begin_at(q, 0);
         else
             find_start(q);
         return;
