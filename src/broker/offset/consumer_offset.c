@@ -135,7 +135,7 @@ static struct offset_queue *add_queue(struct offset_entry *e, int32_t queue_id, 
     }
     memmove(&e->queues[at + 1], &e->queues[at], (e->count - at) * sizeof *e->queues);
     e->count++;
-    e->queues[at] = (struct offset_queue){queue_id, 0, NONE, NONE, .began = NONE};
+    e->queues[at] = (struct offset_queue){queue_id, 0, NONE, NONE, .began = NONE, .settled_ms = clock_mono_ms()};
     return &e->queues[at];
 }
 
@@ -195,8 +195,10 @@ static bool set_committed(struct offset_manager *m, struct shard *s, struct offs
         return true;
     if (!change_order_add(&s->order, &e->mark))
         return false;
-    if (offset < q->committed)
+    if (offset < q->committed) {
         atomic_fetch_add(&m->rewinds, 1);
+        q->settled_ms = clock_mono_ms() + RESET_SPREAD_MS;
+    }
     if (q->committed == NONE)
         e->start_ms = earlier_start(e->start_ms, clock_wall_ms());
     q->committed = offset;

@@ -11,7 +11,8 @@
 #include <stdatomic.h>
 
 enum { SHARDS = 16 /* at most CHANGE_PARTS */, NONE = -1 };
-enum { OFFSET_STEP = 64 }; /* entries visited while a shard is locked */
+enum { OFFSET_STEP = 64 };       /* entries visited while a shard is locked */
+enum { RESET_SPREAD_MS = 3000 }; /* time that a tool gets to bring a reset to all brokers */
 
 struct offset_queue {
     int32_t queue_id;
@@ -22,6 +23,7 @@ struct offset_queue {
     int64_t reset_offset, stale_from, stale_to; /* struct pending_reset */
     int64_t moved_ms; /* monotonic time when the offset last changed, or a pull first went beyond it or back to it */
     int64_t read_from, read_to, began; /* offset_reads.h; began NONE: unknown */
+    int64_t settled_ms;                /* offset_settled_ms */
     enum reset_kind reset_kind;
     uint8_t told;     /* pulls that were told of the reset */
     uint8_t repeats;  /* offset_standstill.repeats */

@@ -50,6 +50,7 @@ static void reset_to(struct offset_manager *m, struct str group, struct str topi
             to.stale_from = before > offset ? before : offset + 1;
         set_reset(m, at, to);
         at.queue->told = 0; /* also if the same reset is pending */
+        at.queue->settled_ms = clock_mono_ms() + RESET_SPREAD_MS;
     }
     offset_unlock(&at);
     atomic_fetch_add(&m->rewinds, 1);
@@ -98,6 +99,14 @@ bool offset_any_reset(const struct offset_manager *m)
 uint64_t offset_rewinds(const struct offset_manager *m)
 {
     return atomic_load(&m->rewinds);
+}
+
+int64_t offset_settled_ms(struct offset_manager *m, struct str group, struct str topic, int32_t queue_id)
+{
+    const struct offset_locked at = offset_lock_queue(m, group, topic, queue_id, false);
+    const int64_t ms = at.queue ? at.queue->settled_ms : 0;
+    offset_unlock(&at);
+    return ms;
 }
 
 static bool is_within(const struct offset_queue *q, int64_t ms)
@@ -357,6 +366,8 @@ void offset_copy_resets(struct offset_manager *m, struct str key, const struct j
     JSON_EACH(member, resets) {
         const struct pending_reset reset = read_reset(member);
         const struct offset_locked at = offset_lock_queue(m, group, topic, (int32_t)json_int(member->key, NONE), true);
+        if (at.queue && reset.kind == RESET_TO && at.queue->reset_kind != RESET_TO)
+            at.queue->settled_ms = clock_mono_ms() + RESET_SPREAD_MS;
         if (at.queue)
             set_reset(m, at, reset);
         offset_unlock(&at);

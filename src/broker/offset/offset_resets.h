@@ -75,6 +75,10 @@ bool offset_has_reset(struct offset_manager *m, struct str group, struct str top
 /* Returns whether a reset is pending of which no pull has been told. */
 bool offset_reset_is_untold(struct offset_manager *m, struct str group, struct str topic, int32_t queue_id);
 bool offset_any_reset(const struct offset_manager *m); /* cheap */
+/* Returns the monotonic time before which the group's offsets on other brokers may belong to an earlier reading: when it
+ * came to this queue, or some seconds after it was last set back here, as a reset reaches one broker after the other.
+ * Returns 0 if the group is not known in the queue. */
+int64_t offset_settled_ms(struct offset_manager *m, struct str group, struct str topic, int32_t queue_id);
 
 /* Replaces the resets of "TOPIC@GROUP" by those of a file or a master, or NULL:
  * {"QUEUE":{"to"|"limit"|"replay":OFFSET, "staleFrom":OFFSET, "staleTo":OFFSET}} */
