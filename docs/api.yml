@@ -774,6 +774,7 @@ paths:
                 paused: {$ref: "#/components/schemas/TopicPaused"}
                 attributes: {$ref: "#/components/schemas/Attributes"}
                 applyReserveTime: {type: boolean, description: "Sets reserve.time even if it has this value, so that one from before an upgrade counts for all messages"}
+                step: {$ref: "#/components/schemas/ScaleStep"}
                 preview: {type: boolean}
             example: {name: described, writeQueues: 4, readQueues: 4, attributes: {reserve.time: "48"}}
       responses:
@@ -1385,6 +1386,7 @@ components:
               groups: {type: array, description: Affected consumer groups, items: {type: string}}
               clients: {type: integer, description: Their connected clients}
               messages: {type: integer, description: "Messages that are deleted, or that a new retention hides at once"}
+              wait: {$ref: "#/components/schemas/QueuesWait"}
               becomesLane: {type: boolean, description: The new lane is a group that exists}
               retries: {type: integer, description: Retries that a purge leaves}
               delayed: {type: integer, description: Delayed messages that a purge leaves}
@@ -1415,6 +1417,7 @@ components:
                 type: array
                 description: Topics that change, and those that a broker loses once its messages are consumed. Static ones are named, but stay
                 items: {$ref: "#/components/schemas/Carriers"}
+              wait: {$ref: "#/components/schemas/QueuesWait"}
               total: {type: integer, description: "Topics that can move, when all are asked for"}
               rest: {type: integer, description: "When none of the last topics is on a drained broker: what it still has for consumers, such as retries and delayed messages"}
   schemas:
@@ -1497,7 +1500,8 @@ components:
     OverdueBytes: {type: integer, description: "Estimated size of the unread messages that are older than fileReservedTime; absent if there are none"}
     BlockedQueues: {type: integer, description: Queues that a message has blocked for a minute or more}
     Growing: {type: boolean, description: "The lag keeps growing, by the rule of the finding lag-grows"}
-    ScaleStep: {type: string, enum: [open, switch], description: "open: consumers can read the new queues, and nothing else changes. Absent: both at once"}
+    ScaleStep: {type: string, enum: [open, switch], description: "open: consumers can read the new queues, and nothing else changes. Repeat the call with switch after the seconds in its wait. Absent: both at once, which is refused while a group of the topic broadcasts"}
+    QueuesWait: {type: integer, description: "After the step open: seconds until consumers know the new queues. A change of a topic has it only if the step switch has to follow"}
     Perm: {type: integer, description: "2: write, 4: read, 6: both"}
     Message:
       required: [offsetId, topic, broker, queue, offset, stored, born, from, attempts, properties, size]

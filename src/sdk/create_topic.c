@@ -133,6 +133,24 @@ static bool read_pins(struct creation *c, const crocket_error **err)
     return true;
 }
 
+/* This call cannot wait until consumers have found new queues, and those that broadcast would begin at their end
+ * (client/admin/new_queues.h). A user who may not ask gets the queues, as from RocketMQ's tools. */
+static void read_broadcasters(struct creation *c)
+{
+    const char *address = c->masters.items[c->model - c->copies].address;
+    const crocket_error *why;
+    if (c->fixed || c->queues <= c->model->config.write_queue_nums ||
+        !ask_for(c, address, QUESTION(REQ_QUERY_TOPIC_CONSUME_BY_WHO, topic_req, .topic = c->topic), &why))
+        return;
+    const struct json *groups = json_get(c->body, "groupList");
+    JSON_EACH(group, groups)
+        if (ask_for(c, address,
+                    QUESTION(REQ_GET_CONSUMER_CONNECTION_LIST, consumer_group_req, .consumer_group = json_text(group)),
+                    &why) &&
+            str_eqz(json_str(c->body, "messageModel"), "BROADCASTING"))
+            c->fixed = "a broadcasting group would miss the first messages of new ones";
+}
+
 /* A topic may lack on a broker because it was drained from there. That leaves a step number on the others, but not on
  * Java's. So only one that has never been used or moved counts as a creation that has failed halfway. */
 static bool read_is_new(struct creation *c, bool *is_new, const crocket_error **err)
@@ -217,6 +235,8 @@ static bool create(struct creation *c, const crocket_error **err)
     if ((!is_everywhere && !read_route(c, err)) || (c->model && !c->fixed && !read_pins(c, err)) ||
         (c->lacking && !read_is_new(c, &is_new, err)))
         return false;
+    if (c->model)
+        read_broadcasters(c);
     struct topic_config fresh = {
         .read_queue_nums = TOPIC_NEW_QUEUES, .write_queue_nums = TOPIC_NEW_QUEUES, .perm = READ_WRITE};
     if (c->model)

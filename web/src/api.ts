@@ -334,6 +334,8 @@ export interface Effect {
   retries?: number;
   delayed?: number;
   becomesLane?: boolean;
+  /** Seconds until consumers know the new queues; the change is made only by the step "switch". */
+  wait?: number;
   /** What the change can lose, and keys that it moves. */
   warnings?: string[];
   note?: string;
@@ -364,6 +366,8 @@ export interface Carrier {
 export interface Plan {
   topics: Carriers[];
   total?: number;
+  /** Seconds until consumers know the queues that the step "open" has added. */
+  wait?: number;
   /** What a broker that no topic needs still has for consumers. */
   rest?: number;
 }

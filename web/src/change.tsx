@@ -34,6 +34,8 @@ export interface Wish<T> {
   done: (answer: T) => ComponentChildren;
   /** Shows the effect before the change. */
   preview?: boolean;
+  /** It may add queues, which consumers have to find before the change is made. */
+  steps?: boolean;
   /** It deletes or skips something, and looks like it. */
   danger?: boolean;
   /** Must be typed to confirm. */
@@ -111,6 +113,7 @@ function Open<T>(props: Wish<T>): JSX.Element {
     if (document.activeElement === document.body) outcome.current?.focus(); // the button that was pressed has gone
   }, [said]);
   const [busy, setBusy] = useState(false);
+  const [waiting, setWaiting] = useState(0);
   const [would, setWould] = useState<{ given: Given; effect: Effect } | undefined>();
   const ask = async (act: () => Promise<void>): Promise<void> => {
     setBusy(true);
@@ -122,9 +125,19 @@ function Open<T>(props: Wish<T>): JSX.Element {
     }
     setBusy(false);
   };
+  const inSteps = async (given: Given): Promise<T & Partial<Effect>> => {
+    const opened = await post<T & Partial<Effect>>(props.call, { ...given, step: "open" });
+    if (opened.wait === undefined) return opened;
+    for (let left = opened.wait; left > 0; left--) {
+      setWaiting(left);
+      await new Promise((resolve) => setTimeout(resolve, 1000));
+    }
+    setWaiting(0);
+    return post<T & Partial<Effect>>(props.call, { ...given, step: "switch" });
+  };
   const change = (given: Given): Promise<void> =>
     ask(async () => {
-      const answer = await post<T & Partial<Effect>>(props.call, given);
+      const answer = await (props.steps ? inSteps(given) : post<T & Partial<Effect>>(props.call, given));
       const failed = (answer.changes ?? []).filter((c) => c.error !== undefined);
       const warnings = answer.warnings?.filter((text) => !would?.effect.warnings?.includes(text));
       const bad = failed.length > 0;
@@ -163,6 +176,7 @@ function Open<T>(props: Wish<T>): JSX.Element {
       {would !== undefined && (
         <Confirm title={props.title} effect={would.effect} danger={props.danger} typed={props.typed} busy={busy} act={() => void change(would.given)} back={() => setWould(undefined)} />
       )}
+      {waiting > 0 && <p role="timer">{t("Keep this page open until consumers know the new queues")}: {waiting} s</p>}
       {said !== undefined && <p ref={outcome} tabIndex={-1} class={said.bad ? "alarm" : "good"} role={said.bad ? "alert" : "status"}>{said.text}</p>}
       <Warnings texts={said?.warnings} />
     </div>

@@ -6,7 +6,6 @@
 import { useEffect, useState } from "preact/hooks";
 import { post, type Carriers, type Parameters, type Plan } from "./api";
 
-export const CLIENTS_MS = 35_000; // clients ask for routes every 30 s
 const STALE_MS = 300_000; // then somebody else may have moved the topics
 const TICK_MS = 1000;
 const LOOK_MS = 5000;
@@ -36,6 +35,8 @@ export interface Move {
   phase: Phase;
   /** When clients know the new queues. */
   until: number;
+  /** How long they need for that, as the server says. */
+  waitMs?: number;
   /** Messages that consumers still have to get from brokers that a topic leaves. */
   left: number;
   /** What a drained broker still has besides. */
@@ -82,10 +83,11 @@ function given(topic: string, to: Queues): Parameters {
   return { topic, brokers: Object.keys(to).join(","), queues: Object.values(to).join(",") };
 }
 
-async function apply(moving: Moving, step?: "open" | "switch"): Promise<void> {
-  const { topics } = await post<Plan>("scale", { ...given(moving.topic, moving.to), step });
+async function apply(moving: Moving, step?: "open" | "switch"): Promise<number> {
+  const { topics, wait = 0 } = await post<Plan>("scale", { ...given(moving.topic, moving.to), step });
   const error = topics.find((topic) => topic.error !== undefined)?.error;
   if (error !== undefined) throw new Error(error);
+  return 1000 * wait;
 }
 
 /** What changes would do. Those of all topics are planned part by part; `tell` hears how far that is, and ends it with false. */
@@ -132,7 +134,8 @@ async function advance(move: Move, step: "open" | "switch", next: Partial<Move>)
   const some = waiting(move).slice(0, AT_ONCE);
   if (some.length === 0) return change(move.id, next);
   if (step === "switch") change(move.id, { moved: true });
-  await Promise.all(some.filter((moving) => step === "switch" || gains(moving)).map((moving) => apply(moving, step)));
+  const waits = await Promise.all(some.filter((moving) => step === "switch" || gains(moving)).map((moving) => apply(moving, step)));
+  change(move.id, { waitMs: Math.max(move.waitMs ?? 0, ...waits) });
   pass(move.id, some, step);
 }
 
@@ -170,7 +173,7 @@ async function finish(move: Move): Promise<void> {
 }
 
 const steps: Record<Exclude<Phase, "done">, (move: Move) => Promise<void>> = {
-  open: (move) => advance(move, "open", move.topics.some(gains) ? { phase: "learn", until: Date.now() + CLIENTS_MS } : { phase: "switch" }),
+  open: (move) => advance(move, "open", move.topics.some(gains) ? { phase: "learn", until: Date.now() + (move.waitMs ?? 0) } : { phase: "switch" }),
   learn: async (move) => {
     if (Date.now() > move.until + STALE_MS) {
       change(move.id, { until: Date.now() });

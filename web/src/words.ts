@@ -271,6 +271,7 @@ const chinese: Record<string, string> = {
   "Messages that stay until they are consumed": "原地保留至消费完成的消息",
   "Static topics stay": "静态主题不迁移",
   "New queues can be read": "新队列可读",
+  "Keep this page open until consumers know the new queues": "请保持本页面打开，直到消费者发现新队列",
   "Clients update their routes": "客户端获知新队列",
   "New messages go there": "新消息写入新位置",
   "Consumers finish what is left": "消费剩余消息",

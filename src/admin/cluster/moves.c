@@ -1,5 +1,6 @@
 #include "admin/cluster/moves.h"
 
+#include "admin/queues_wait.h"
 #include "base/minmax.h"
 #include "base/need.h"
 #include "client/admin/scale/awaited.h"
@@ -230,6 +231,16 @@ static int interrupted(struct err *err)
     return err_set(err, why.code, "%s; the same command continues", why.text);
 }
 
+static void wait_for_clients(struct admin *a, struct moves *m, int32_t wait_s)
+{
+    struct str *topics = need(arena_calloc(&m->client.arena, (m->count + 1) * sizeof *topics));
+    size_t count = 0;
+    for (size_t i = 0; i < m->count; i++)
+        if (is_due(m, i))
+            topics[count++] = m->topics[i];
+    queues_wait(a, wait_s, topics, count);
+}
+
 /* Moves the queues of all topics as planned. An ordered topic can need a second round, if its producers have to change
  * to another broker twice. */
 static int change(struct admin *a, struct moves *m, int32_t wait_s, struct err *err)
@@ -239,8 +250,7 @@ static int change(struct admin *a, struct moves *m, int32_t wait_s, struct err *
         if (each_change(a, m, rmq_scale_open, err))
             return -1;
         if (wait_s) {
-            output_progress(&a->out, "new queues can be read; waiting %d s until clients know them", wait_s);
-            thread_sleep_ms(wait_s * INT64_C(1000));
+            wait_for_clients(a, m, wait_s);
             began = clock_mono_ms();
         }
         if (each_change(a, m, switch_whole, err))
@@ -456,9 +466,9 @@ static int end_moves(struct admin *a, const struct moves *m, const struct remain
  * topic may have to wait before they change to another broker. */
 int moves_run(struct admin *a, struct moves *m, struct err *err)
 {
-    int32_t wait_s = CLIENTS_S;
+    int32_t wait_s;
     struct remains now, told = {0};
-    if (admin_i32(a, "wait", 0, 3600, &wait_s, err))
+    if (queues_wait_option(a, &wait_s, err))
         return -1;
     if (skip_refused(a, m, err) || check_users(a, m, err))
         return -1;

@@ -10,6 +10,7 @@
  */
 #include "admin/cluster/shard.h"
 
+#include "admin/queues_wait.h"
 #include "base/list.h"
 #include "base/need.h"
 #include "client/admin/broker.h"
@@ -270,8 +271,7 @@ static const struct arg_option add_options[] = {
     {NULL, "accept-risks", NULL, false, "also move topics that are not ordered, but have sharding keys"},
     {NULL, "no-topics", NULL, false, "move no topic there; new topics use it all the same"},
     {NULL, "replace", NULL, false, "the machines were recovered or restored, and take the place of that shard"},
-    {"w", "wait", "SECONDS", false,
-     "seconds for clients to learn of new queues before these get messages (default 35)"},
+    {OPT_QUEUES_WAIT},
     {OPT_SHARD_TIMEOUT},
 };
 

@@ -3,6 +3,7 @@
 
 #include "admin/admin.h"
 #include "admin/print/safe_text.h"
+#include "admin/queues_wait.h"
 #include "model/attribute_times.h"
 #include "wire/remoting/signature.h"
 
@@ -176,9 +177,36 @@ int plain_check_unchanged(struct plain *p, const struct kv_table *wanted, struct
     return 0;
 }
 
+int plain_open_queues(struct admin *a, struct plan *plans, size_t count, bool *has_waited, struct err *err)
+{
+    struct plan **opened = need(arena_calloc(&a->client.arena, (count + 1) * sizeof(struct plan *)));
+    struct str *topics = need(arena_calloc(&a->client.arena, (count + 1) * sizeof *topics));
+    size_t n = 0;
+    int32_t wait_s;
+    *has_waited = false;
+    if (queues_wait_option(a, &wait_s, err))
+        return -1;
+    for (struct plan *p = plans; p < plans + count; p++) {
+        if (p->planner->is_preview || !plan_adds_queues(p))
+            continue;
+        if (plan_open_queues(p, err))
+            return -1;
+        opened[n] = p;
+        topics[n++] = str_from(p->name);
+    }
+    queues_wait(a, wait_s, topics, n);
+    *has_waited = n && wait_s;
+    for (size_t i = 0; i < n; i++)
+        if (plan_check_opened(opened[i], err))
+            return -1;
+    return 0;
+}
+
 int plain_run(struct plain *p, struct err *err)
 {
     plain_print_warnings(&p->plan);
+    if (plain_open_queues(p->a, &p->plan, 1, &(bool){false}, err))
+        return -1;
     int rc = plans_run(&p->plan, 1, err);
     plain_print_warnings(&p->plan);
     return rc;

@@ -38,6 +38,9 @@ bool plain_has_route(struct plain *p, struct str topic);
 int plain_wanted(struct admin *a, enum plan_kind kind, struct kv_table *out, struct err *err);
 /* Fails if a holder has another value than one that is wanted. */
 int plain_check_unchanged(struct plain *p, const struct kv_table *wanted, struct err *err);
+/* Comes before plans_run: makes the queues that the plans add readable, and waits until consumers know them. *has_waited
+ * tells the caller that what it has read of other things is old. */
+int plain_open_queues(struct admin *a, struct plan *plans, size_t count, bool *has_waited, struct err *err);
 /* Runs p->plan, and prints its warnings. */
 int plain_run(struct plain *p, struct err *err);
 /* Plans and runs a change. */

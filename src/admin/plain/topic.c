@@ -1,10 +1,11 @@
 /* Plain commands for topics. */
 #include "admin/plain/plain.h"
 
+#include "admin/queues_wait.h"
 #include "client/admin/pinned.h"
 #include "client/admin/topic.h"
 
-/* "create" takes all but the last, "set" all but the first two. */
+/* "create" takes all but the last two, "set" all but the first two. */
 static const struct arg_option options[] = {
     {NULL, "compact", NULL, false, "keep the last message of each key for ever"},
     {NULL, "shards", "LIST", false,
@@ -19,8 +20,9 @@ static const struct arg_option options[] = {
     {OPT_ATTRIBUTE},
     {OPT_PLAIN_CLUSTER},
     {NULL, "unordered", NULL, false, "do not pin the queues any longer"},
+    {OPT_QUEUES_WAIT},
 };
-enum { OPTION_COUNT = sizeof options / sizeof options[0] - 1 };
+enum { OPTION_COUNT = sizeof options / sizeof options[0] - 2 };
 
 /* Without a type, a topic with KEY_HASH takes normal messages among others. */
 static void accept_as_normal(struct plain *p, struct kv_table *wanted)
@@ -132,7 +134,8 @@ static void warn_of_moved_keys(struct admin *a)
         list.len == 0)
         return;
     PLAN_EACH(m, &p.plan)
-        if (m->has && kv_table_i64(&m->now, SET_QUEUES) && pinned_queues_of(list, m->broker.name) == 0)
+        if (m->has && ((const struct topic_config *)m->stored)->write_queue_nums &&
+            pinned_queues_of(list, m->broker.name) == 0)
             admin_warn(PLAIN_TEXT(
                 a,
                 "the queues of %.*s are not pinned, so keys may have moved to other queues. To pin them: crocket set topic %s --ordered",
@@ -175,8 +178,8 @@ static int purge_or_restore(struct admin *a, struct err *err)
 static const struct admin_command commands[] = {
     {"create topic", "create a topic, with its queues, retention and order", options, OPTION_COUNT, create, OF_TOPIC,
      .notes = topic_attribute_help},
-    {"set topic", "change the queues, retention or order of a topic; the rest stays", options + 2, OPTION_COUNT - 1,
-     set, OF_TOPIC, .notes = topic_attribute_help},
+    {"set topic", "change the queues, retention or order of a topic; the rest stays", options + 2, OPTION_COUNT, set,
+     OF_TOPIC, .notes = topic_attribute_help},
     {"delete topic", "delete a topic and its messages; the trash keeps them for deleteGraceHours",
      OPTIONS(cluster_options), delete_topic, OF_TOPIC},
     {"pause topic", "stop its producers when they next fetch the route; consumers go on", OPTIONS(cluster_options),

@@ -26,12 +26,15 @@ static void print_topic(struct view *v, struct str topic)
     struct rmq_topic_stats s;
     struct rmq_topic_overview t;
     bool failed = rmq_topic_brokers(c, topic, &brokers, IGNORED) || rmq_topic_stats(c, &brokers, topic, &s, IGNORED);
+    bool has_settings = rmq_topic_overview(c, &brokers, topic, &t, IGNORED) == 0;
+    if (!failed && t.places.count) /* a queue that has moved is read on several brokers, but counts once */
+        s.count = t.places.count;
     if (failed)
         output_cells(o, CELL(topic), CELL_UNKNOWN(o), CELL_UNKNOWN(o), CELL_UNKNOWN(o));
     else
         output_cells(o, CELL(topic), CELL(s.count), CELL(s.stored),
                      CELL(rmq_rate_of(c, &brokers, "TOPIC_PUT_NUMS", topic).today));
-    if (rmq_topic_overview(c, &brokers, topic, &t, IGNORED))
+    if (!has_settings)
         output_cells(o, CELL_UNKNOWN(o), CELL_UNKNOWN(o), CELL_UNKNOWN(o));
     else
         output_cells(o, CELL(view_retention(v, &t.config)), CELL_FLAG(o, t.ordered), CELL_FLAG(o, t.paused));

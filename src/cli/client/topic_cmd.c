@@ -36,6 +36,26 @@ static void attributes_cell(struct output *o, const struct topic_config *t)
     buf_free(&json);
 }
 
+/* Returns "6 queues: 3 on broker-a, 3 on broker-b", for an ordered topic that has moved. */
+static const char *places_text(struct view *v, const struct rmq_brokers *brokers, const struct queue_places *p)
+{
+    struct buf text = {0};
+    const char *separator = ":";
+    buf_printf(&text, "%zu queues", p->count);
+    for (const struct rmq_broker *b = brokers->items; b < brokers->items + brokers->count; b++) {
+        size_t count = 0;
+        for (size_t k = 0; k < p->count; k++)
+            count += str_eq(last_place(&p->queues[k])->broker, b->name);
+        if (count == 0)
+            continue;
+        buf_printf(&text, "%s %zu on %.*s", separator, count, STR_ARG(b->name));
+        separator = ",";
+    }
+    const char *kept = need(arena_strz(&v->client.arena, need_text(&text)));
+    buf_free(&text);
+    return kept;
+}
+
 /* The text leaves out what is as usual. */
 static void print_main_settings(struct view *v, const struct rmq_topic_overview *t)
 {
@@ -74,6 +94,8 @@ static int print_configuration(struct view *v, const struct rmq_brokers *brokers
     if (rmq_topic_overview(&v->client, brokers, v->name, &all, err))
         return -1;
     print_main_settings(v, &all);
+    if (all.places.count)
+        output_text(&v->out, "Moved: %s\n", places_text(v, brokers, &all.places));
     return 0;
 }
 
@@ -201,9 +223,12 @@ static void show_summary(struct view *v, const struct rmq_brokers *brokers, cons
 static int show_topic(struct view *v, const struct rmq_brokers *brokers, struct err *err)
 {
     struct rmq_topic_stats stats;
+    struct rmq_topic_overview all;
     if (rmq_topic_stats(&v->client, brokers, v->name, &stats, err))
         return -1;
     show_summary(v, brokers, &stats);
+    if (rmq_topic_overview(&v->client, brokers, v->name, &all, IGNORED) == 0 && all.places.count)
+        terminal_print_field("moved", "%s", places_text(v, brokers, &all.places));
     const struct view_master *m = view_brokers(v, PLAN_TOPIC, *brokers, err);
     if (m)
         view_show_settings(v, PLAN_TOPIC, &m->words);

@@ -7,6 +7,7 @@
 
 #include "client/admin/connection.h"
 #include "client/admin/offset.h"
+#include "model/queue_places.h"
 
 /* Rate and lag of a topic (messages sent) or of a group (messages consumed). */
 struct rmq_overview {
@@ -27,6 +28,7 @@ int rmq_by_rate(const void *x, const void *y);
 struct rmq_topic_overview {
     struct topic_config config; /* of the first broker that answers */
     bool paused, ordered;       /* on any of them */
+    struct queue_places places; /* of an ordered topic that has moved; otherwise none */
 };
 /* Fails only if no broker returns the topic's configuration, which those before 4.9.5 cannot. */
 int rmq_topic_overview(struct rmq_client *c, const struct rmq_brokers *brokers, struct str topic,

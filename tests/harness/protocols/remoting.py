@@ -131,10 +131,10 @@ class Remoting:
                     yield Message(topic, record["body"], record["stored"], (broker, record))
                 self.at(broker, COMMIT, dict(queue, commitOffset=fields["nextBeginOffset"]))
 
-    def join(self, topic, group, tags="*"):
+    def join(self, topic, group, tags="*", model="CLUSTERING"):
         """Sends the heartbeat of a push consumer, which also subscribes to its retry topic."""
         subscriptions = [dict(topic=name, subString=tags, expressionType="TAG", subVersion=1) for name in (topic, f"%RETRY%{group}")]
-        consumer = dict(groupName=group, consumeType="CONSUME_PASSIVELY", messageModel="CLUSTERING", subscriptionDataSet=subscriptions)
+        consumer = dict(groupName=group, consumeType="CONSUME_PASSIVELY", messageModel=model, subscriptionDataSet=subscriptions)
         for broker in self.brokers(topic):
             self.at(broker, HEARTBEAT, {}, json.dumps(dict(clientID=self.id, producerDataSet=[], consumerDataSet=[consumer])).encode())
 

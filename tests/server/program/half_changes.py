@@ -104,8 +104,9 @@ def queues_differ() -> None:
     for _ in "queues", "producers":
         crocket("admin scale moved --brokers b -w 0")
         nothing_is_found()
-    exits(1, "queues: keep", "apply -f -", input="topics: {moved: {ordered: true, queues: 8}}")
-    exits(0, "^0 changed", "apply -f -", input="topics: {moved: {ordered: true, queues: keep}}")
+    exits(1, "queues: keep", "apply -f -", input="topics: {moved: {ordered: true, queues: 4}}")
+    for queues in "keep", 8, 16:
+        exits(0, "^0 changed", "apply -f -", input=f"topics: {{moved: {{ordered: true, queues: {queues}}}}}")
 
 
 def put_as_java(topic: str, pinned: str) -> list[str | None]:

@@ -511,7 +511,7 @@ def brokers_differ():
     assert done.stdout == f"changed user early\nsecret: {secret_at(A, 'early')}\nTopic:q: Allow Pub,Sub,Get\n" and "1 of 2 brokers" in done.stderr, done
     crocket("create user early --topic q")
     assert secret_at(A, "early") == secret_at(B, "early")
-    crocket("set topic orders --queues 6")
+    crocket("set topic orders --queues 6 --wait 0")
     assert "on 1 of 2 brokers" in crocket("create topic orders").stdout
     assert topic_at(A, "orders")[:2] == (6, 6) and topic_at(B, "orders") is None
     assert "orderMessageEnable" not in crocket("create topic both --ordered").stderr

@@ -5,7 +5,7 @@ import type { Broker, Carrier, Carriers, Cluster } from "../api";
 import { mayChange } from "../change";
 import { count, percent, rate } from "../format";
 import { GestureDialog, Leaving, type Chosen } from "../gestures";
-import { CLIENTS_MS, forget, hold, useMoves, waiting, type Move, type Phase } from "../moves";
+import { forget, hold, useMoves, waiting, type Move, type Phase } from "../moves";
 import { Bar, link, List, Loaded, Name, Part, useAnswer, type Column, type Place } from "../parts";
 import { t } from "../words";
 
@@ -22,7 +22,7 @@ const phases: [phase: Phase, title: string][] = [
 
 /** How far the phase is, of 100. */
 function passed(move: Move): number {
-  return move.phase === "learn" ? 100 - (100 * Math.max(0, move.until - Date.now())) / CLIENTS_MS : (100 * (move.topics.length - waiting(move).length)) / Math.max(1, move.topics.length);
+  return move.phase === "learn" ? 100 - (100 * Math.max(0, move.until - Date.now())) / (move.waitMs || 1) : (100 * (move.topics.length - waiting(move).length)) / Math.max(1, move.topics.length);
 }
 
 function detail(move: Move): string {

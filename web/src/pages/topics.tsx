@@ -89,6 +89,7 @@ function TopicChange(props: { topic: Topic }): JSX.Element {
       ]}
       prepare={(given) => Object.fromEntries(Object.entries(given).filter(([key, value]) => value !== (now as Parameters)[key]))}
       preview
+      steps
       done={() => t("Changed")}
     />
   );

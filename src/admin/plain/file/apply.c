@@ -3,12 +3,14 @@
  *
  *   1. Read the files, and plan every change. A mistake or refusal ends the command here, with its line.
  *   2. Print the plans, and check their permissions. If one deletes, or can lose messages or move keys, ask.
- *   3. Run them: topics, groups, users, and last the deletions of --prune.
+ *   3. Make the queues that they add readable, and wait until consumers know them.
+ *   4. Run them: topics, groups, users, and last the deletions of --prune.
  */
 #include "admin/admin.h"
 #include "admin/plain/file/plan_report.h"
 #include "admin/plain/file/scope.h"
 #include "admin/print/time_text.h"
+#include "admin/queues_wait.h"
 #include "base/time_read.h"
 #include "model/lane.h"
 #include "os/clock.h"
@@ -28,6 +30,7 @@ static const struct arg_option options[] = {
     {NULL, "accept-risks", NULL, false, "do not ask before changes that delete, or can lose messages or move keys"},
     {NULL, "optional-secrets", NULL, false, "for tests: a secret may be missing; a new user then gets a random one"},
     {NULL, "exit-code", NULL, false, "with --dry-run: exit with 3 if there is a difference"},
+    {OPT_QUEUES_WAIT},
     {OPT_PLAIN_CLUSTER},
 };
 
@@ -231,11 +234,21 @@ static bool needs_consent(const struct apply *x)
     return !args_has(args, "accept-risks") && (x->shown.risk >= RISK_MOVES_KEYS || (is_attended && deletes_users(x)));
 }
 
-/* The plans overwrite what they were made from, so they must still be the same after the wait. */
+/* The plans overwrite what they were made from, so they must still be the same after a wait. */
+static int plan_again(struct apply *x, const char *outcome, struct err *err)
+{
+    const struct str agreed = x->shown.changes;
+    x->has_warned = true;
+    if (plan_all(x, err))
+        return -1;
+    return str_eq(agreed, x->shown.changes)
+               ? 0
+               : err_set(err, EAGAIN, "%s: the cluster is no longer as shown. Repeat the command", outcome);
+}
+
 static int confirm(struct apply *x, struct err *err)
 {
     char line[16] = "";
-    const struct str agreed = x->shown.changes;
     bool is_risky = x->shown.risk >= RISK_MOVES_KEYS;
     if (!needs_consent(x))
         return 0;
@@ -254,12 +267,15 @@ static int confirm(struct apply *x, struct err *err)
     fclose(terminal);
     if (!agrees)
         return err_set(err, ECANCELED, "nothing was changed");
-    x->has_warned = true;
-    if (plan_all(x, err))
+    return plan_again(x, "nothing was changed", err);
+}
+
+static int open_queues(struct apply *x, struct err *err)
+{
+    bool has_waited;
+    if (plain_open_queues(x->a, x->plans, x->count, &has_waited, err))
         return -1;
-    return str_eq(agreed, x->shown.changes)
-               ? 0
-               : err_set(err, EAGAIN, "nothing was changed: the cluster is no longer as shown. Repeat the command");
+    return has_waited ? plan_again(x, "the new queues can be read, but nothing else was changed", err) : 0;
 }
 
 /* A check for drift may run as a user who can only read. */
@@ -302,7 +318,7 @@ static int apply(struct admin *a, struct err *err)
     output_lines(&a->out, x->shown.text);
     if (deletes_users(x) && !args_has(&a->args, "prefix"))
         admin_warn("--prune deletes users of the whole cluster, for good; --prefix limits it to those of one team");
-    if (check_permissions(x, is_dry, err) || (!is_dry && (confirm(x, err) || run_plans(x, err))))
+    if (check_permissions(x, is_dry, err) || (!is_dry && (confirm(x, err) || open_queues(x, err) || run_plans(x, err))))
         return -1;
     if (a->out.json) {
         output_raw(&a->out, "changes", x->shown.json);

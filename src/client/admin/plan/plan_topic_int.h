@@ -7,6 +7,8 @@
 
 /* Returns a master that has the topic, or else one that gets it. */
 const struct plan_master *topic_plan_model(const struct plan *p);
+/* Returns the configuration that the master has after the change. */
+struct topic_config topic_plan_config(const struct plan *p, const struct plan_master *m);
 bool topic_plan_is_leaving(const struct plan_master *m);
 bool topic_plan_has_moved(const struct plan *p); /* it is ordered, and `scale` has placed its queues */
 bool topic_plan_orders(const struct plan *p);    /* it is to be ordered, anew or again */

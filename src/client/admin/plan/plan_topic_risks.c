@@ -1,6 +1,7 @@
 /* What a change of a topic can lose, and which changes cannot be made safely. */
 #include "client/admin/broker.h"
 #include "client/admin/namesrv.h"
+#include "client/admin/new_queues.h"
 #include "client/admin/plan/plan_topic_int.h"
 #include "client/admin/topic.h"
 #include "message/topic_names.h"
@@ -60,6 +61,17 @@ static void judge_hidden_queues(struct plan *p)
                   (long long)read, (long long)used - 1, p->name, p->name);
         return;
     }
+}
+
+/* The commands of mqadmin add queues in one step. */
+static void judge_new_queues(struct plan *p)
+{
+    struct err why;
+    bool grows = false;
+    PLAN_TARGETS(m, p)
+        grows |= m->has && kv_table_i64(&m->then, SET_QUEUES) > kv_table_i64(&m->now, SET_QUEUES);
+    if (grows && p->planner->is_literal && rmq_check_no_broadcaster(p->planner->client, str_from(p->name), &why))
+        plan_warn(p, RISK_LOSES_MESSAGES, "%s. \"crocket set topic %s --queues N\" does that", why.text, p->name);
 }
 
 static int judge_pinning(struct plan *p, struct err *err)
@@ -232,6 +244,7 @@ int topic_plan_judge(struct plan *p, struct err *err)
                     p->planner->checks_first && PLAN_WANTS(p, SET_QUEUES) ? ": write \"queues: keep\"" : ""))
         return -1;
     judge_hidden_queues(p);
+    judge_new_queues(p);
     judge_retention(p);
     judge_keys(p);
     if (str_eqz(SETTING(&p->wanted, SET_ORDER), "true") || (plan_alters(p, KEY_HASH) && topic_plan_is_pinned(p)))

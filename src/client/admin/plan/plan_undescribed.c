@@ -1,6 +1,7 @@
 /* Settings that only RocketMQ's tools make. They are found by comparing with the defaults, so no new one is missed. */
 #include "client/admin/plan/plan_int.h"
 #include "model/group_config.h"
+#include "model/queue_places.h"
 
 /* Each writes two objects: what is stored, and what a plan would create from its description. */
 static void write_topic(struct jw *w, const void *stored)
@@ -8,6 +9,8 @@ static void write_topic(struct jw *w, const void *stored)
     const struct topic_config *t = stored;
     struct topic_config fresh = TOPIC_CONFIG_DEFAULT(t->name);
     fresh.read_queue_nums = fresh.write_queue_nums = t->write_queue_nums;
+    if (topic_attribute_get(t, STR_LIT(QUEUE_PLACES)).len) /* the queues that have moved here */
+        fresh.read_queue_nums = t->read_queue_nums;
     fresh.order = t->order;
     if (t->perm == TOPIC_PERM_READ)
         fresh.perm = t->perm;

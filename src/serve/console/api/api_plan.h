@@ -22,4 +22,9 @@ int api_run_each(struct api *a, struct plan *p);
 int api_write_changes(struct api *a, const struct plan *p);
 void api_write_warnings(struct api *a, const struct plan *p);
 
+/* A call that adds queues comes twice: with "step":"open", and after the "wait" of that response with "step":"switch". */
+bool api_is_step(const struct api *a, const char *step);
+/* Fails for a call without a step, if consumers would then miss messages. */
+int api_check_steps(struct api *a, struct str topic, struct err *err);
+
 #endif

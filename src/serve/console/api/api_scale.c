@@ -1,13 +1,14 @@
 /*
  * Shows and changes which brokers carry which topics (client/admin/scale/scale.h). A page can let consumers find the
- * new queues first: "step":"open" only creates them, and the same call with "step":"switch", about 35 s later, sends
- * messages there. Without a step both happen at once. Calls can be repeated: when nothing is left to change, they
- * delete topics from brokers that have no messages left.
+ * new queues first: "step":"open" only creates them, and the same call with "step":"switch", "wait" seconds later, sends
+ * messages there. Without a step both happen at once, unless a group broadcasts. Calls can be repeated: when nothing is
+ * left to change, they delete topics from brokers that have no messages left.
  */
 #include "client/admin/scale/scale.h"
 
+#include "client/admin/new_queues.h"
 #include "client/admin/scale/waiting.h"
-#include "serve/console/api/api.h"
+#include "serve/console/api/api_plan.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -124,12 +125,32 @@ static size_t write_topics(struct api *a, const struct planned *all, size_t n)
     return shown;
 }
 
+static bool gains_queues(const struct rmq_scale *s)
+{
+    for (size_t i = 0; !s->is_static && i < s->count; i++)
+        if (s->brokers[i].next > s->brokers[i].queues)
+            return true;
+    return false;
+}
+
+/* Writes how long the caller has to wait between the steps. */
+static void write_wait(struct api *a, const struct planned *all, size_t n)
+{
+    int32_t seconds = 0;
+    for (size_t i = 0; i < n && seconds < NEW_QUEUES_BROADCAST_S; i++)
+        if (gains_queues(&all[i].s))
+            seconds = rmq_new_queues_wait(a->client, all[i].s.topic).seconds;
+    jw_ki64(&a->out, "wait", seconds);
+}
+
 static int apply(struct api *a, struct rmq_scale *s, struct err *err)
 {
     struct str step = str_trim(json_str(a->given, "step"));
     size_t removed;
     if (s->is_static)
         return 0;
+    if (gains_queues(s) && api_check_steps(a, s->topic, err))
+        return -1;
     if (rmq_scale_changes(s))
         return rmq_scale_open(a->client, s, err) || (!str_eqz(step, "open") && rmq_scale_switch(a->client, s, err)) ? -1
                                                                                                                     : 0;
@@ -153,6 +174,8 @@ static int change(struct api *a, const struct str *topics, size_t n, plan_fn *pl
         write_changes(a, &all[i]);
     api_changes_end(a);
     *shown = write_topics(a, all, n);
+    if (api_is_step(a, "open"))
+        write_wait(a, all, n);
     return 0;
 }
 

@@ -1,4 +1,5 @@
 /* Creates, changes and deletes topics, on all brokers. */
+#include "client/admin/new_queues.h"
 #include "client/admin/purge.h"
 #include "client/admin/topic.h"
 #include "model/topic_retention.h"
@@ -81,6 +82,20 @@ void api_concerned_by_topic(struct api *a, struct str topic)
     api_concerned(a, groups, n);
 }
 
+/* The step "open" makes the whole change if no consumer has to find new queues. */
+static int run_change(struct api *a, struct plan *p)
+{
+    const struct str topic = str_from(p->name);
+    if (api_is_preview(a) || !plan_adds_queues(p))
+        return api_run_each(a, p);
+    if (!api_is_step(a, "open"))
+        return api_check_steps(a, topic, &a->err) ? -1 : api_run_each(a, p);
+    if (plan_open_queues(p, &a->err))
+        return -1;
+    jw_ki64(&a->out, "wait", rmq_new_queues_wait(a->client, topic).seconds);
+    return 0;
+}
+
 int api_change_topic(struct api *a)
 {
     const char *name = api_given_name(a);
@@ -104,7 +119,7 @@ int api_change_topic(struct api *a)
         p.orders_as_new = true;
         if (p.holders == 0)
             return err_set(&a->err, ENOENT, "there is no topic %s", name);
-        if (plan_change(&p, &wanted, REACH_HOLDERS, &a->err) || api_run_each(a, &p) || api_write_changes(a, &p))
+        if (plan_change(&p, &wanted, REACH_HOLDERS, &a->err) || run_change(a, &p) || api_write_changes(a, &p))
             return -1;
         int64_t expiring = api_is_preview(a) ? count_expiring(a, &p) : -1;
         if (expiring >= 0)

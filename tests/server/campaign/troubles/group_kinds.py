@@ -88,7 +88,7 @@ def change_pinned_lists(cluster: Cluster) -> None:
 
 
 def mend_pinned_lists(cluster: Cluster) -> None:
-    cluster.tool("set", "topic", "accounts", "--ordered", "--queues", "8")
+    cluster.tool("set", "topic", "accounts", "--ordered", "--queues", "8", "--wait", "0")
     cluster.admin("updateOrderConf", "-m", "delete", "-t", "deleted")
 
 
@@ -212,7 +212,7 @@ KINDS = (
         ("queues-unread",),
         write_more_queues,
         "crocket set topic orders --queues NUMBER",
-        lambda cluster: cluster.tool("set", "topic", "orders", "--queues", "8"),
+        lambda cluster: cluster.tool("set", "topic", "orders", "--queues", "8", "--wait", "0"),
     ),
     Kind(
         "messages-expire",
