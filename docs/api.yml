@@ -807,6 +807,9 @@ paths:
                 brokers: {type: string, description: "Names, separated by commas"}
                 queues: {type: string, description: "How many queues take new messages on each of them, like 8,4. Absent: as many as now or on the others"}
                 step: {$ref: "#/components/schemas/ScaleStep"}
+                discardRead: {type: boolean, description: "Gives up read messages within their retention where topics leave"}
+                discardRetained: {type: boolean, description: "Also gives up dead letters, and what a topic's own retention keeps"}
+                acceptRisks: {type: boolean, description: "Goes on although a group broadcasts, or a drain moves sharding keys"}
                 preview: {type: boolean}
             example: {topic: described, brokers: broker-a, preview: true}
       responses:
@@ -825,6 +828,9 @@ paths:
                 page: {type: integer, description: "With a size: which part of all topics, from 0"}
                 size: {type: integer, description: "So many topics at once. Absent: all"}
                 step: {$ref: "#/components/schemas/ScaleStep"}
+                discardRead: {type: boolean, description: "Gives up read messages within their retention where topics leave"}
+                discardRetained: {type: boolean, description: "Also gives up dead letters, and what a topic's own retention keeps"}
+                acceptRisks: {type: boolean, description: "Goes on although a group broadcasts, or a drain moves sharding keys"}
                 preview: {type: boolean}
       responses:
         "200": {$ref: "#/components/responses/Moved"}
@@ -843,6 +849,9 @@ paths:
                 page: {type: integer, description: "With a size: which part of all topics, from 0"}
                 size: {type: integer, description: "So many topics at once. Absent: all"}
                 step: {$ref: "#/components/schemas/ScaleStep"}
+                discardRead: {type: boolean, description: "Gives up read messages within their retention where topics leave"}
+                discardRetained: {type: boolean, description: "Also gives up dead letters, and what a topic's own retention keeps"}
+                acceptRisks: {type: boolean, description: "Goes on although a group broadcasts, or a drain moves sharding keys"}
                 preview: {type: boolean}
       responses:
         "200": {$ref: "#/components/responses/Moved"}
@@ -1419,7 +1428,9 @@ components:
                 items: {$ref: "#/components/schemas/Carriers"}
               wait: {$ref: "#/components/schemas/QueuesWait"}
               total: {type: integer, description: "Topics that can move, when all are asked for"}
-              rest: {type: integer, description: "When none of the last topics is on a drained broker: what it still has for consumers, such as retries and delayed messages"}
+              rest: {type: integer, description: "When none of the last topics is on a drained broker: the messages that still hold it, such as retries, delayed messages and dead letters"}
+              stays: {type: string, description: "Then also: why its server must not stop"}
+              closed: {type: boolean, description: "Or else: it refuses all messages now, and its server can stop"}
   schemas:
     Finding:
       required: [kind, name, text, mend, words]
@@ -1451,6 +1462,8 @@ components:
         ordered: {type: boolean, description: Its queues stay the same for producers when they move}
         static: {type: boolean}
         changes: {type: boolean, description: "Of a change: whether this topic has something to change"}
+        movesKeys: {type: boolean, description: "Of a drain: its sharding keys move to other queues, which needs acceptRisks"}
+        stays: {type: string, description: "Of a change: why it stays on a former broker until the user decides"}
         error: {type: string}
         brokers:
           type: array
@@ -1466,6 +1479,16 @@ components:
               left: {type: integer, description: "Of these, not consumed by the group that is furthest behind"}
               updated: {type: integer, description: "Store time of the last message; 0: none"}
               leaving: {type: boolean, description: "Takes no more messages, and loses the topic when nothing is left"}
+              remains:
+                type: object
+                description: "Of a change, where the topic leaves: the broker's count of each kind, which are givenUp, retained, broadcast, read, unread, unclaimed, retries, popped, delayed and undecided"
+                additionalProperties:
+                  required: [messages, until, topic, group]
+                  properties:
+                    messages: {type: integer}
+                    until: {type: integer, description: "When the last of them is due or expires; 0: that does not end by itself"}
+                    topic: {type: string}
+                    group: {type: string, description: "Of one of them, or empty"}
     ListedGroup:
       required: [name, clients, dead]
       properties:

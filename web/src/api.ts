@@ -348,7 +348,17 @@ export interface Carriers {
   ordered?: boolean;
   static?: boolean;
   changes?: boolean;
+  /** A drain moves its sharding keys to other queues. */
+  movesKeys?: boolean;
+  /** Why it stays on a broker that it leaves, until the user decides. */
+  stays?: string;
   brokers?: Carrier[];
+}
+
+/** Messages of one kind that a broker still has. `until` is 0 if their time does not end. */
+export interface Remains {
+  messages: number;
+  until: number;
 }
 
 export interface Carrier {
@@ -361,6 +371,8 @@ export interface Carrier {
   left: number;
   updated: number;
   leaving: boolean;
+  /** Where the topic leaves. */
+  remains?: Record<"read" | "retained" | "broadcast", Remains>;
 }
 
 export interface Plan {
@@ -368,8 +380,10 @@ export interface Plan {
   total?: number;
   /** Seconds until consumers know the queues that the step "open" has added. */
   wait?: number;
-  /** What a broker that no topic needs still has for consumers. */
-  rest?: number;
+  /** Why the server of a drained broker must not stop. */
+  stays?: string;
+  /** It refuses all messages now, and its server can stop. */
+  closed?: boolean;
 }
 
 export interface Finding {

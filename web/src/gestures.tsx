@@ -3,8 +3,8 @@ import type { ComponentChildren, JSX } from "preact";
 import { useEffect, useState } from "preact/hooks";
 import type { Carrier, Carriers, Parameters } from "./api";
 import { Dialog } from "./change";
-import { count, number, share } from "./format";
-import { preview, start, wayBack, type Gesture, type Move } from "./moves";
+import { count, number, share, time } from "./format";
+import { preview, start, wayBack, type Consent, type Gesture, type Move } from "./moves";
 import { Part, Table } from "./parts";
 import { t } from "./words";
 
@@ -75,7 +75,7 @@ function OneTopic(props: { topic: Carriers }): JSX.Element {
       columns={[
         { title: t("Broker"), cell: (b) => b.broker },
         { title: t("Before"), cell: (b) => (b.leaving ? <Leaving left={b.left} /> : <Part part={b.part} queues={b.queues} />) },
-        { title: t("After"), cell: (b) => (b.leaving ? t("removed when all is consumed") : <Part part={b.nextPart ?? 0} queues={b.next ?? 0} />) },
+        { title: t("After"), cell: (b) => (b.leaving ? t("removed when nothing holds it") : <Part part={b.nextPart ?? 0} queues={b.next ?? 0} />) },
       ]}
     />
   );
@@ -118,19 +118,58 @@ function Shown(props: { topics: Carriers[]; subject: string }): JSX.Element {
   );
 }
 
+/* ---- what the user may give up ---- */
+
+/** Sums up one kind of messages on the brokers that topics leave. */
+function kept(topics: Carriers[], kind: "read" | "retained" | "broadcast"): string {
+  const parts = topics.flatMap((topic) => topic.brokers ?? []).flatMap((b) => (b.remains !== undefined && b.remains[kind].messages > 0 ? [b.remains[kind]] : []));
+  const messages = parts.reduce((n, part) => n + part.messages, 0);
+  const ends = parts.length > 0 && parts.every((part) => part.until > 0);
+  return ends ? `${count(messages)}, ${t("kept until")} ${time(parts.reduce((last, part) => Math.max(last, part.until), 0))}` : count(messages);
+}
+
+function Choices(props: { gesture: Gesture; topics: Carriers[]; consent: Consent; choose: (consent: Consent) => void }): JSX.Element | null {
+  const { topics, consent, choose } = props;
+  const leaving = topics.flatMap((topic) => topic.brokers ?? []).filter((b) => b.remains !== undefined);
+  if (leaving.length === 0 && props.gesture !== "Drain") return null;
+  const keyed = topics.filter((topic) => topic.movesKeys).map(({ topic }) => topic);
+  const isBroadcast = leaving.some((b) => (b.remains?.broadcast.messages ?? 0) > 0);
+  const choice = (name: keyof Consent, text: string): JSX.Element => (
+    <label>
+      <input type="checkbox" name={name} checked={consent[name]} onChange={() => choose({ ...consent, [name]: !consent[name] })} />
+      {text}
+    </label>
+  );
+  return (
+    <fieldset>
+      <legend>{t("A topic stays on its former broker until its retention ends, unless you give its messages up")}</legend>
+      {choice("discardRead", `${t("Give up read messages")} (${kept(topics, "read")})`)}
+      {choice("discardRetained", `${t("Also give up dead letters, and what a topic's own retention keeps")} (${kept(topics, "retained")})`)}
+      {keyed.length > 0 && <p class="note">{t("New messages can overtake unread ones of their sharding key")}: {keyed.slice(0, SHOWN).join(", ")}</p>}
+      {isBroadcast && <p class="note">{t("Broadcasting consumers can miss messages")}: {kept(topics, "broadcast")}</p>}
+      {(keyed.length > 0 || isBroadcast) && choice("acceptRisks", t("Accept these risks"))}
+    </fieldset>
+  );
+}
+
 /** The form closes the dialog it is in. */
 function Form(props: { gesture: Gesture; subject: string; call: string; requests: Parameters[]; children?: ComponentChildren }): JSX.Element {
   const { gesture, subject, requests } = props;
   const { topics, error, current, passed } = usePreview(props.call, requests);
+  const [consent, setConsent] = useState<Consent>({ discardRead: false, discardRetained: false, acceptRisks: false });
+  /* A drain without topics still closes the broker. */
+  const hasWork = topics !== undefined && (topics.some((topic) => !topic.static) || (gesture === "Drain" && topics.length === 0));
+  const isRisky = !consent.acceptRisks && (topics ?? []).some((topic) => topic.movesKeys);
   return (
-    <form method="dialog" class="gesture" onSubmit={() => start(gesture, subject, topics ?? [])}>
+    <form method="dialog" class="gesture" onSubmit={() => start(gesture, subject, topics ?? [], consent)}>
       {props.children}
       <div aria-busy={!current}>
         {!current && (passed !== "" || topics === undefined) && <p class="soft">{t("loading")} … {passed}</p>}
         {error !== undefined && <p class="alarm" role="alert">{error}</p>}
         {requests.length === 0 ? <p class="soft">{t("Choose a broker")}</p> : topics !== undefined && <Shown topics={topics} subject={subject} />}
       </div>
-      <button class="main" disabled={!current || topics === undefined || topics.every((topic) => topic.static)}>{t(gesture)}</button>
+      {requests.length > 0 && topics !== undefined && <Choices gesture={gesture} topics={topics} consent={consent} choose={setConsent} />}
+      <button class="main" disabled={!current || !hasWork || isRisky}>{t(gesture)}</button>
     </form>
   );
 }

@@ -23,6 +23,9 @@ interface Moving {
   passed?: Phase;
 }
 
+/** What the user gives up where topics leave, as with the options of the commands. */
+export type Consent = Record<"discardRead" | "discardRetained" | "acceptRisks", boolean>;
+
 export type Gesture = "Move" | "Share" | "Drain" | "Change back";
 export type Phase = "open" | "learn" | "switch" | "finish" | "done";
 
@@ -39,8 +42,11 @@ export interface Move {
   waitMs?: number;
   /** Messages that consumers still have to get from brokers that a topic leaves. */
   left: number;
-  /** What a drained broker still has besides. */
-  rest?: number;
+  consent: Consent;
+  /** Why a topic stays on its former broker, or why a drained broker must not stop. */
+  stays?: string;
+  /** A drained broker refuses all messages, and its server can stop. */
+  closed?: boolean;
   /** Static topics that it keeps. */
   fixed?: string[];
   /** New messages of some topic go to other places: there is something to change back. */
@@ -83,8 +89,8 @@ function given(topic: string, to: Queues): Parameters {
   return { topic, brokers: Object.keys(to).join(","), queues: Object.values(to).join(",") };
 }
 
-async function apply(moving: Moving, step?: "open" | "switch"): Promise<number> {
-  const { topics, wait = 0 } = await post<Plan>("scale", { ...given(moving.topic, moving.to), step });
+async function apply(move: Move, moving: Moving, step?: "open" | "switch"): Promise<number> {
+  const { topics, wait = 0 } = await post<Plan>("scale", { ...given(moving.topic, moving.to), ...move.consent, step });
   const error = topics.find((topic) => topic.error !== undefined)?.error;
   if (error !== undefined) throw new Error(error);
   return 1000 * wait;
@@ -98,7 +104,6 @@ export async function preview(call: string, requests: Parameters[], tell: (passe
     for (let page = 0; page === 0 || page * SIZE < total; page++) {
       const part = await post<Plan>(call, { ...request, preview: true, page, size: SIZE });
       plan.topics.push(...part.topics);
-      plan.rest = part.rest;
       total = part.total ?? 0;
       if (!(requests.length > 1 ? tell(i + 1, requests.length) : tell((page + 1) * SIZE, total))) return plan;
     }
@@ -134,22 +139,33 @@ async function advance(move: Move, step: "open" | "switch", next: Partial<Move>)
   const some = waiting(move).slice(0, AT_ONCE);
   if (some.length === 0) return change(move.id, next);
   if (step === "switch") change(move.id, { moved: true });
-  const waits = await Promise.all(some.filter((moving) => step === "switch" || gains(moving)).map((moving) => apply(moving, step)));
+  const waits = await Promise.all(some.filter((moving) => step === "switch" || gains(moving)).map((moving) => apply(move, moving, step)));
   change(move.id, { waitMs: Math.max(move.waitMs ?? 0, ...waits) });
   pass(move.id, some, step);
 }
 
-/** Removes a topic where nothing is left of it. Whoever has changed it meanwhile has the last word. */
-async function finishOne(id: number, moving: Moving): Promise<{ left: number; again: boolean }> {
-  const [topic] = (await preview("scale", [given(moving.topic, moving.to)])).topics;
+/** Removes a topic where nothing holds it. Whoever has changed it meanwhile has the last word. */
+async function finishOne(move: Move, moving: Moving): Promise<{ left: number; again: boolean }> {
+  const [topic] = (await preview("scale", [{ ...given(moving.topic, moving.to), ...move.consent }])).topics;
   const brokers = topic?.brokers ?? [];
   const leaving = brokers.filter((b) => b.leaving);
   const left = leaving.reduce((n, b) => n + b.left, 0);
   const others = brokers.some((b) => b.next !== b.queues);
   const again = !others && topic?.changes === true;
-  if (others || (leaving.length === 0 && !again)) pass(id, [moving], "done");
-  else if (left === 0 && !again) await apply(moving);
-  return others ? { left: 0, again } : { left, again };
+  const stays = others || again ? undefined : topic?.stays;
+  if (stays !== undefined) change(move.id, { stays });
+  if (others || stays !== undefined || (leaving.length === 0 && !again)) pass(move.id, [moving], "done");
+  else if (left === 0 && !again) await apply(move, moving);
+  return others || stays !== undefined ? { left: 0, again } : { left, again };
+}
+
+/** Closes a broker that all topics have left. Others may have come meanwhile, and then it stays open. */
+async function endDrain(move: Move): Promise<Partial<Move>> {
+  const request = { broker: move.subject, ...move.consent };
+  const { topics } = await preview("drain", [request]);
+  if (topics.length > 0) return { fixed: topics.filter((topic) => topic.static).map(({ topic }) => topic) };
+  const { stays, closed } = await post<Plan>("drain", request);
+  return { stays, closed };
 }
 
 async function finish(move: Move): Promise<void> {
@@ -157,16 +173,12 @@ async function finish(move: Move): Promise<void> {
   let left = 0;
   let again = false;
   for (let i = 0; i < topics.length; i += AT_ONCE) {
-    for (const one of await Promise.all(topics.slice(i, i + AT_ONCE).map((moving) => finishOne(move.id, moving)))) {
+    for (const one of await Promise.all(topics.slice(i, i + AT_ONCE).map((moving) => finishOne(move, moving)))) {
       left += one.left;
       again ||= one.again;
     }
   }
-  if (topics.length === 0) {
-    const after = move.gesture === "Drain" ? await preview("drain", [{ broker: move.subject }]) : { topics: [] };
-    const rest = after.topics.every((topic) => topic.static) ? after.rest : undefined; // others may have come meanwhile
-    return change(move.id, { phase: "done", rest, fixed: after.topics.filter((topic) => topic.static).map(({ topic }) => topic) });
-  }
+  if (topics.length === 0) return change(move.id, { ...(move.gesture === "Drain" ? await endDrain(move) : {}), phase: "done" });
   /* Producers of an ordered topic may have to learn of another broker, in a round of its own. */
   change(move.id, again ? { left, phase: "open" } : { left });
   if (!again && left + waiting(moves.find((m) => m.id === move.id) ?? move).length > 0) await pause(LOOK_MS);
@@ -209,12 +221,12 @@ function queuesOf(topic: Carriers, member: "queues" | "next"): Queues {
 }
 
 /** Does what a preview has shown. Moves that run lose the topics that this one has. */
-export function start(gesture: Gesture, subject: string, plan: Carriers[]): void {
+export function start(gesture: Gesture, subject: string, plan: Carriers[], consent: Consent): void {
   const topics = plan.filter((topic) => !topic.static).map((topic) => ({ topic: topic.topic, from: queuesOf(topic, "queues"), to: queuesOf(topic, "next") }));
   const own = new Set(topics.map(({ topic }) => topic));
   const others = moves.map((m) => ({ ...m, topics: m.topics.filter(({ topic }) => !own.has(topic)) }));
   const id = Date.now();
-  keep([{ id, gesture, subject, topics, phase: "open", until: 0, left: 0, moved: false, paused: false }, ...others.filter((m) => m.topics.length > 0)]);
+  keep([{ id, gesture, subject, topics, consent, phase: "open", until: 0, left: 0, moved: false, paused: false }, ...others.filter((m) => m.topics.length > 0)]);
   void run(id);
 }
 

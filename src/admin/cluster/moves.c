@@ -5,7 +5,6 @@
 #include "base/need.h"
 #include "client/admin/scale/awaited.h"
 #include "client/admin/scale/lacking_users.h"
-#include "client/admin/scale/waiting.h"
 #include "client/failover.h"
 #include "model/attribute_copy.h"
 #include "os/clock.h"
@@ -41,6 +40,12 @@ static void print_brokers(struct admin *a, const struct rmq_scale *s)
 
 /* ---- moving topics ---- */
 
+struct remains_consent moves_consent(const struct admin *a)
+{
+    return (struct remains_consent){args_has(&a->args, DISCARD_READ), args_has(&a->args, DISCARD_RETAINED),
+                                    args_has(&a->args, "accept-risks")};
+}
+
 /* Static topics get no plan, so they stay unchanged. One that was deleted meanwhile has no brokers, so nothing waits for it. */
 static int look_at_topic(struct admin *a, struct moves *m, size_t i, struct err *err)
 {
@@ -52,9 +57,9 @@ static int look_at_topic(struct admin *a, struct moves *m, size_t i, struct err 
         s->count = 0;
         return 0;
     }
-    if (args_has(&a->args, DISCARD_RETAINED))
-        rmq_scale_discard_retained(s);
-    return s->is_static ? 0 : m->plan(a, m, s, err);
+    if (s->is_static)
+        return 0;
+    return m->plan(a, m, s, err) ? -1 : rmq_scale_count(&m->client, s, moves_consent(a), err);
 }
 
 static void note_masters(struct admin *a, struct moves *m, const struct rmq_scale *s)
@@ -67,6 +72,7 @@ static void note_masters(struct admin *a, struct moves *m, const struct rmq_scal
 
 int moves_look(struct admin *a, struct moves *m, struct err *err)
 {
+    const int64_t began = clock_mono_ms();
     moves_free(m);
     if (admin_init_client(a, &m->client, err))
         return -1;
@@ -76,6 +82,7 @@ int moves_look(struct admin *a, struct moves *m, struct err *err)
             return -1;
     if (m->masters == NULL && m->count)
         note_masters(a, m, &m->all[0]);
+    m->look_ms = clock_mono_ms() - began;
     return 0;
 }
 
@@ -142,6 +149,31 @@ static int check_users(struct admin *a, struct moves *m, struct err *err)
     if (!args_has(&a->args, "accept-risks"))
         return err_set(err, why.code, "%s. If that user no longer needs the topic, add --accept-risks", why.text);
     admin_warn(why.text);
+    return 0;
+}
+
+int moves_check_keys(struct admin *a, struct moves *m, struct err *err)
+{
+    struct str named[NAMED_MAX];
+    size_t count = 0;
+    for (size_t i = 0; i < m->count; i++) {
+        bool has_keys;
+        if (rmq_scale_moves_keys(&m->client, &m->all[i], &has_keys, err))
+            return -1;
+        if (has_keys && count++ < NAMED_MAX)
+            named[count - 1] = m->topics[i];
+    }
+    if (count == 0)
+        return 0;
+    const struct str some = need_str(arena_join(&m->client.arena, ", ", named, count < NAMED_MAX ? count : NAMED_MAX));
+    const char *text =
+        need(arena_printf(&m->client.arena,
+                          "the sharding keys of %zu topics that are not ordered move to other queues, so "
+                          "new messages can overtake unread ones: %.*s",
+                          count, STR_ARG(some)));
+    if (!args_has(&a->args, "accept-risks"))
+        return err_set(err, EBUSY, "%s. Nothing was moved: make them ordered first, or add --accept-risks", text);
+    admin_warn(text);
     return 0;
 }
 
@@ -265,49 +297,58 @@ static int change(struct admin *a, struct moves *m, int32_t wait_s, struct err *
 }
 
 /* What keeps topics on the brokers that they leave. */
-struct remains {
+struct hold {
     size_t brokers;
-    int64_t unread;    /* in their queues */
-    int64_t waiting;   /* to be delivered later; counted where none are unread */
-    bool may_be_more;  /* a broker has not told them */
-    int64_t expiring;  /* messages whose retention ends within minutes */
-    bool has_retained; /* a longer one keeps a topic on a broker, which is not among `brokers` */
+    int64_t unread;              /* in their queues */
+    struct remains counted;      /* the sum of their own counts */
+    const struct err *uncounted; /* why one of them has not counted */
+    bool stays;                  /* a topic stays on a broker until the user decides */
+    bool forwards;               /* an ordered topic needs a further change */
 };
 
-static void add_remains(struct moves *m, struct rmq_scale *s, struct remains *r)
+static void add_hold(const struct rmq_scale *s, struct hold *h)
 {
-    for (struct rmq_carrier *b = s->brokers; b < s->brokers + s->count; b++) {
+    for (const struct rmq_carrier *b = s->brokers; b < s->brokers + s->count; b++) {
         if (!rmq_scale_goes(s, b))
             continue;
-        if (rmq_scale_stays(s, b) && !rmq_scale_forwards(s, b)) {
-            r->has_retained = true;
+        const bool stays = rmq_scale_stays(s, b) && !rmq_scale_forwards(s, b);
+        h->stays |= stays;
+        h->forwards |= rmq_scale_forwards(s, b);
+        if (stays && b->left == 0 && b->waiting == 0)
             continue;
-        }
-        r->brokers++;
-        r->expiring += s->discards_retained || rmq_scale_stays(s, b) ? 0 : rmq_scale_retained(s, b).messages;
-        /* rmq_scale_clean counts them only when nothing else keeps the topic. */
-        if (b->left == 0 && b->waiting == 0 &&
-            rmq_waiting_of(&m->client, b->address, s->topic, s->groups, s->group_count, &b->waiting, IGNORED))
-            r->may_be_more = true;
-        r->unread += b->left;
-        r->waiting += b->waiting;
+        h->brokers++;
+        h->unread += b->left;
+        if (b->uncounted && !stays)
+            h->uncounted = b->uncounted;
+        for (enum remains_kind kind = stays ? REMAINS_UNREAD : 0; b->remains && kind < REMAINS_KINDS; kind++)
+            if (remains_hold(b->remains, kind, s->consent))
+                remains_add(&h->counted, kind, b->remains->of[kind]);
     }
 }
 
+/* Returns a number that changes with what the user is told. */
+static int64_t sum_of(const struct hold *h)
+{
+    int64_t sum = h->unread + (h->uncounted != NULL);
+    for (enum remains_kind kind = 0; kind < REMAINS_KINDS; kind++)
+        sum += h->counted.of[kind].messages * (kind + 2);
+    return sum;
+}
+
 /* Deletes each topic from brokers that it has left and that have no more messages of it. */
-static int clean(struct moves *m, struct remains *r, struct err *err)
+static int clean(struct moves *m, struct hold *h, struct err *err)
 {
     /* Java's brokers do not record when they stopped taking messages, so wait until all clients know the new route. */
     bool early = m->changed_ms && clock_mono_ms() - m->changed_ms < CLIENTS_S * 1000;
-    int64_t began = clock_mono_ms();
-    *r = (struct remains){0};
+    int64_t began = clock_mono_ms() - m->look_ms;
+    *h = (struct hold){0};
     for (size_t i = 0; i < m->count; i++) {
         struct rmq_scale *s = &m->all[i];
         size_t removed;
         if (!early && !m->stuck[i] && rmq_scale_clean(&m->client, s, &removed, err) && set_aside(m, i, err))
             return -1;
         if (!m->stuck[i])
-            add_remains(m, s, r);
+            add_hold(s, h);
     }
     /* The looks should keep brokers busy for a tenth of the time at most. With many topics that would mean hours. */
     m->pause_ms = FINISH_S * 1000 + min_i64(10 * (clock_mono_ms() - began), PAUSE_MAX_MS);
@@ -333,24 +374,6 @@ static int look_later(struct admin *a, struct moves *m, struct err *err)
     return 0;
 }
 
-/* Prints how many of the remaining messages no group reads, as they stay until they expire. */
-static void say_unread(struct admin *a, const struct moves *m)
-{
-    const struct str *topic = NULL;
-    int64_t count = 0;
-    for (size_t i = 0; i < m->count; i++) {
-        int64_t unread = m->stuck[i] ? 0 : rmq_scale_unread(&m->all[i]);
-        topic = unread && topic == NULL ? &m->topics[i] : topic;
-        count += unread;
-    }
-    if (topic && rmq_check_none_dead(&a->client, IGNORED) == 0) /* a dead broker may know a group */
-        output_progress(
-            &a->out,
-            "%lld of them only expire, after fileReservedTime or their topic's own time, as no group reads their topic, such as %.*s. "
-            "If nobody needs them, delete the topic",
-            (long long)count, STR_ARG(*topic));
-}
-
 static void say_unsure_at(struct admin *a, struct str topic, const struct rmq_carrier *b)
 {
     output_progress(
@@ -371,14 +394,15 @@ static void say_unsure(struct admin *a, const struct moves *m)
             }
 }
 
-static void say_groups(struct admin *a, struct moves *m)
+/* Returns the number of groups. */
+static size_t say_groups(struct admin *a, struct moves *m)
 {
     struct rmq_awaited_groups all = {0};
     struct err err;
     for (size_t i = 0; i < m->count; i++)
         if (!m->stuck[i] && rmq_awaited_add(&m->client, &m->all[i], &all, &err)) {
             output_progress(&a->out, "cannot list the groups that have messages there: %s", err.text);
-            return;
+            return 0;
         }
     rmq_awaited_end(&m->client, &all);
     for (size_t i = 0; i < all.count && i < NAMED_MAX; i++) {
@@ -390,75 +414,92 @@ static void say_groups(struct admin *a, struct moves *m)
                 "come back: crocket admin deleteSubGroup -c %.*s -g %.*s -r true",
                 STR_ARG(g->group), (long long)g->messages, STR_ARG(g->topic), STR_ARG(g->cluster), STR_ARG(g->group));
         else
-            output_progress(&a->out,
-                            "group %.*s has %lld messages to consume, such as of %.*s: its consumers have to run",
-                            STR_ARG(g->group), (long long)g->messages, STR_ARG(g->topic));
+            output_progress(
+                &a->out,
+                "group %.*s has %lld messages to consume, such as of %.*s: its consumers have to run, or delete it",
+                STR_ARG(g->group), (long long)g->messages, STR_ARG(g->topic));
     }
     if (all.count > NAMED_MAX)
         output_progress(&a->out, "%zu more groups have messages there", all.count - NAMED_MAX);
+    return all.count;
 }
 
-static void say_remains(struct admin *a, struct moves *m, const struct remains *r)
+/* Each line names the end of its wait, or what brings it about. */
+static void say_hold(struct admin *a, struct moves *m, const struct hold *h)
 {
-    if (r->unread) {
-        output_progress(&a->out, "%lld messages still wait to be consumed where it leaves", (long long)r->unread);
-        say_unread(a, m);
+    char text[REMAINS_TEXT];
+    if (h->unread) {
+        output_progress(&a->out, "%lld messages still wait to be consumed where it leaves", (long long)h->unread);
         say_unsure(a, m);
     }
-    if (r->waiting)
-        output_progress(&a->out,
-                        "%lld messages are still to come where it leaves: retries of groups or their lanes, or popped, "
-                        "delayed or transactional ones",
-                        (long long)r->waiting);
-    say_groups(a, m);
-    if (r->may_be_more)
-        output_progress(&a->out, "a broker that it leaves has not told its retries and delayed messages");
-    else if (r->expiring)
-        output_progress(&a->out, "%lld messages stay where it leaves until their retention ends",
-                        (long long)r->expiring);
-    else if (r->unread == 0 && r->waiting == 0)
-        output_progress(&a->out, "no message is left where it leaves; it stays there until clients know the new route");
+    for (enum remains_kind kind = 0; kind < REMAINS_KINDS; kind++)
+        if (h->counted.of[kind].messages && kind != REMAINS_UNREAD)
+            output_progress(&a->out, "still there: %s", remains_text(&h->counted, kind, text));
+    if (say_groups(a, m) == 0 && h->counted.of[REMAINS_UNREAD].messages)
+        output_progress(&a->out, "still there: %s", remains_text(&h->counted, REMAINS_UNREAD, text));
+    if (h->uncounted)
+        output_progress(&a->out, "%s", h->uncounted->text);
+    if (sum_of(h) == 0)
+        output_progress(
+            &a->out,
+            "no message is left where it leaves; it stays there until clients know the new route, for about %d s",
+            CLIENTS_S);
 }
 
-/* Prints the promised messages on brokers that topics leave, and what becomes of them. */
-static void say_retained(struct admin *a, const struct moves *m)
+void moves_say_kept(struct admin *a, struct str broker, const struct remains *r)
 {
-    char text[RETAINED_TEXT];
-    size_t count = 0;
-    for (size_t i = 0; i < m->count; i++)
-        for (size_t k = 0; !m->stuck[i] && k < m->all[i].count; k++) {
-            const struct rmq_carrier *b = &m->all[i].brokers[k];
-            const struct rmq_retained r = rmq_scale_retained(&m->all[i], b);
-            if (r.messages && count++ < NAMED_MAX)
-                output_progress(&a->out, "%.*s retains %s: %s", STR_ARG(b->name), rmq_retained_text(&r, text),
-                                m->all[i].discards_retained
-                                    ? "they are discarded when no group waits for them"
-                                    : "the topic stays there so long, unless you add --" DISCARD_RETAINED);
+    char text[REMAINS_TEXT];
+    for (enum remains_kind kind = 0; kind < REMAINS_UNREAD; kind++) {
+        const struct remains_part *p = &r->of[kind];
+        if (remains_hold(r, kind, moves_consent(a)))
+            output_progress(&a->out, "%.*s keeps %s", STR_ARG(broker), remains_text(r, kind, text));
+        else if (p->messages && kind != REMAINS_BROADCAST)
+            output_progress(&a->out, "%.*s gives up %lld %s, such as of topic %.*s, when no group waits for them",
+                            STR_ARG(broker), (long long)p->messages, remains_name(kind), STR_ARG(p->topic));
+    }
+}
+
+/* Prints that for each broker that topics leave, as the sum of these topics. */
+static void say_kept(struct admin *a, const struct moves *m)
+{
+    for (const struct str *name = m->masters; name && name < m->masters + m->master_count; name++) {
+        const struct err *uncounted = NULL;
+        struct remains sum = {0};
+        for (size_t i = 0; i < m->count; i++) {
+            const struct rmq_carrier *b = m->stuck[i] ? NULL : rmq_scale_broker(&m->all[i], *name);
+            if (b && b->uncounted && b->uncounted->code == ENOTSUP)
+                uncounted = b->uncounted;
+            for (enum remains_kind kind = 0; b && b->remains && kind < REMAINS_UNREAD; kind++)
+                remains_add(&sum, kind, b->remains->of[kind]);
         }
-    if (count > NAMED_MAX)
-        output_progress(&a->out, "%zu more topics have retained messages where they leave", count - NAMED_MAX);
+        moves_say_kept(a, *name, &sum);
+        if (uncounted)
+            output_progress(&a->out, "%s", uncounted->text);
+    }
 }
 
 /* Only --finish claims that the topics have left. */
-static int check_retained(const struct moves *m, struct err *err)
+static int check_stays(const struct moves *m, struct err *err)
 {
     for (size_t i = 0; m->finishes && i < m->count; i++)
-        if (!m->stuck[i] && rmq_scale_check_retained(&m->all[i], err))
+        if (!m->stuck[i] && rmq_scale_check_stays(&m->all[i], err))
             return -1;
     return 0;
 }
 
-static int end_moves(struct admin *a, const struct moves *m, const struct remains *last, bool has_waited,
-                     struct err *err)
+static int end_moves(struct admin *a, const struct moves *m, const struct hold *last, bool has_waited, struct err *err)
 {
+    if (last->stays && (has_waited || m->changed_ms))
+        say_kept(a, m); /* the numbers have grown since the start */
     if (say_stuck(m, err))
         return interrupted(err);
-    if (check_retained(m, err))
+    if (check_stays(m, err))
         return -1;
-    output_progress(&a->out, "%s",
-                    last->has_retained ? "done, except for the retained messages; consumers still get them"
-                    : has_waited       ? "done: everything is consumed or has expired where it left"
-                                       : "done");
+    if (last->stays)
+        output_progress(&a->out, "done, except for the retained messages; consumers still get them");
+    else
+        output_progress(&a->out, "%s",
+                        has_waited ? "done: everything is consumed or has expired where it left" : "done");
     return 0;
 }
 
@@ -467,16 +508,19 @@ static int end_moves(struct admin *a, const struct moves *m, const struct remain
 int moves_run(struct admin *a, struct moves *m, struct err *err)
 {
     int32_t wait_s;
-    struct remains now, told = {0};
+    struct hold now;
+    int64_t told = -1;
     if (queues_wait_option(a, &wait_s, err))
         return -1;
     if (skip_refused(a, m, err) || check_users(a, m, err))
         return -1;
     warn_of_compaction(a, m);
     moves_print(a, m);
-    say_retained(a, m);
+    say_kept(a, m);
     if (args_has(&a->args, "dry-run"))
-        return say_stuck(m, err) ? -1 : check_retained(m, err);
+        return say_stuck(m, err) ? -1 : check_stays(m, err);
+    if (rmq_scale_revive(&m->client, m->all, m->count, err))
+        return -1;
     for (int others = 0;;) {
         if (change(a, m, wait_s, err) || clean(m, &now, err)) {
             if (!is_overtaken(err) || others++ == OTHERS_MAX || moves_look(a, m, err))
@@ -484,12 +528,11 @@ int moves_run(struct admin *a, struct moves *m, struct err *err)
             continue;
         }
         skip_masterless(m);
-        if (now.brokers == 0)
-            return end_moves(a, m, &now, told.brokers > 0, err);
-        if (told.brokers == 0 || now.unread != told.unread || now.waiting != told.waiting ||
-            now.may_be_more != told.may_be_more)
-            say_remains(a, m, &now);
-        told = now;
+        if (now.brokers == 0 || (m->finishes && now.stays && !now.forwards))
+            return end_moves(a, m, &now, told >= 0, err);
+        if (sum_of(&now) != told)
+            say_hold(a, m, &now);
+        told = sum_of(&now);
         if (!m->finishes) {
             output_progress(
                 &a->out,
@@ -529,5 +572,5 @@ int moves_of_all_topics(struct admin *a, struct moves *m, struct err *err)
 
 int moves_without_brokers(struct admin *a, const struct moves *m, struct rmq_scale *s, struct err *err)
 {
-    return rmq_scale_without(s, m->brokers, err);
+    return rmq_scale_without(&a->client, s, m->brokers, err);
 }

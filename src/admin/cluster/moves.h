@@ -5,12 +5,11 @@
  *   1. Print the plan: the queues of each broker before and after. --dry-run ends here.
  *   2. Make the new queues of all topics readable, and give clients some seconds to find them.
  *   3. Send new messages to the new queues. Brokers that a topic leaves only deliver their remaining messages.
- *   4. Delete the topic from these brokers when all messages are consumed or expired. A move that `finishes` waits for that;
- *      otherwise, the user runs the same command later. A topic's own retention has to end first, and the move fails rather
- *      than wait for long.
+ *   4. Delete the topic from these brokers when nothing holds it there (model/remains.h). A move that `finishes` waits for that;
+ *      otherwise, the user runs the same command later. It fails rather than wait for a long retention.
  *
- * An interrupted move can be repeated, and one with the former brokers reverts the change. The options --wait,
- * --discard-retained and --dry-run of the running command apply. Main thread only; the functions block.
+ * An interrupted move can be repeated, and one with the former brokers reverts the change. The options --wait, --dry-run and those
+ * of moves_consent of the running command apply. Main thread only; the functions block.
  */
 #ifndef CROCKET_ADMIN_CLUSTER_MOVES_H
 #define CROCKET_ADMIN_CLUSTER_MOVES_H
@@ -38,7 +37,7 @@ struct moves {
     size_t master_count;
     int64_t changed_ms; /* time when queues were last moved; 0: never */
     /* pause between requests for the state of the topics; it is long, as brokers read all delayed messages to answer */
-    int64_t pause_ms;
+    int64_t pause_ms, look_ms;    /* look_ms: how long they took the last time */
     bool *stuck;                  /* for each topic, whether a step failed, so that the topic is skipped */
     size_t stuck_count, failures; /* failures: those of the skipped topics for which a step has failed */
     struct err why;               /* first error of a skipped topic */
@@ -46,6 +45,18 @@ struct moves {
 
 int moves_of_all_topics(struct admin *a, struct moves *m, struct err *err); /* sets `topics` and `count` */
 moves_plan_fn moves_without_brokers;                                        /* takes the topic from `brokers` */
+
+#define OPT_DISCARD_READ                                                                                               \
+    NULL, DISCARD_READ, NULL, false, "give up the read messages that are within their retention where topics leave"
+#define OPT_DISCARD_RETAINED                                                                                           \
+    NULL, DISCARD_RETAINED, NULL, false,                                                                               \
+        "also give up dead letters, given-up transactions, and what a topic's own retention keeps there"
+/* Reads these two options, and --accept-risks. */
+struct remains_consent moves_consent(const struct admin *a);
+/* Prints the messages of a broker that only the user can give up, and what becomes of them. */
+void moves_say_kept(struct admin *a, struct str broker, const struct remains *r);
+/* After moves_look: fails without --accept-risks if the plan moves sharding keys. A removal calls it first. */
+int moves_check_keys(struct admin *a, struct moves *m, struct err *err);
 
 /* Plans the moves and carries them out. */
 int moves_make(struct admin *a, struct moves *m, struct err *err);

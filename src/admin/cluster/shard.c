@@ -2,6 +2,7 @@
 
 #include "base/map.h"
 #include "base/need.h"
+#include "client/admin/scale/leaving.h"
 #include "client/admin/topic.h"
 #include "client/shared_settings.h"
 #include "message/topic_names.h"
@@ -88,8 +89,7 @@ int shard_set_key(struct shard_change *s, const char *key, const char *value, st
 
 int shard_refuse_sends(struct shard_change *s, bool refuses, struct err *err)
 {
-    static const char year_9999[] = "253402214400000";
-    return shard_set_key(s, "startAcceptSendRequestTimeStamp", refuses ? year_9999 : "0", err);
+    return shard_set_key(s, RMQ_CLOSED_KEY, refuses ? RMQ_CLOSED_VALUE : "0", err);
 }
 
 int shard_count_topics(struct shard_change *s, size_t *count, struct str *first, struct err *err)

@@ -39,8 +39,6 @@ int shard_count_topics(struct shard_change *s, size_t *count, struct str *first,
 
 /* Gives a new shard its part of the topics. */
 int shard_take_topics(struct shard_change *s, const struct rmq_shards *all, struct err *err);
-/* Warns of the topics on the shard whose sharding keys move when it leaves. */
-int shard_warn_of_keys(struct shard_change *s, struct err *err);
 
 /* ---- shard_risks.c ---- */
 

@@ -4,11 +4,10 @@
  *   1. Mark it as leaving, so that it gets no new topics, and drain it until it is empty.
  *   2. Close its entry. Name servers now refuse its brokers, and clients forget them.
  *   3. Make its brokers refuse all sends, also those of a client that has missed the new routes.
- *   4. Look a last time. Nothing can arrive after this look. If something has arrived before, begin again.
+ *   4. Let its masters count a last time, and decide. Nothing can arrive after that. If something has before, begin again.
  *
  * The entry says which step is next, so the same command continues after an interruption.
  */
-#include "admin/cluster/drained_broker.h"
 #include "admin/cluster/moves.h"
 #include "admin/cluster/shard.h"
 #include "base/list.h"
@@ -16,7 +15,7 @@
 #include "client/admin/broker.h"
 #include "client/admin/namesrv.h"
 #include "client/admin/pinned.h"
-#include "client/admin/scale/waiting.h"
+#include "os/clock.h"
 #include "os/thread.h"
 
 #include <errno.h>
@@ -29,7 +28,7 @@ struct removal {
     /* What the last look has found. */
     size_t topics;
     struct str topic; /* one of them */
-    int64_t messages; /* that consumers may still get */
+    struct remains remains;
 };
 
 /* ---- looking at the shard ---- */
@@ -55,6 +54,25 @@ static int find_controllers(struct shard_change *s, struct err *err)
                    STR_ARG(s->entry.name));
 }
 
+static struct rmq_broker master_of(const struct shard_change *s, const struct rmq_copies *g)
+{
+    return (struct rmq_broker){shard_text(s, g->master_address), g->broker_name};
+}
+
+static int add_remains(struct removal *r, const struct rmq_copies *g, struct err *err)
+{
+    const struct rmq_broker master = master_of(&r->shard, g);
+    struct rmq_remains one;
+    if (rmq_remains(&r->shard.a->client, &master, STR_NULL, &one, err)) {
+        if (err->code == ENOTSUP)
+            err->code = EINVAL; /* shard_await need not try again */
+        return -1;
+    }
+    for (enum remains_kind kind = 0; kind < REMAINS_KINDS; kind++)
+        remains_add(&r->remains, kind, one.counts.of[kind]);
+    return 0;
+}
+
 /* The look counts only if the same machines answer, and their masters stay the same throughout. */
 static int look(struct shard_change *s, struct err *err)
 {
@@ -66,13 +84,10 @@ static int look(struct shard_change *s, struct err *err)
                        STR_ARG(s->entry.name));
     const struct rmq_copies *before = s->groups;
     const size_t count = s->count;
-    r->messages = 0;
-    for (size_t i = 0; i < count; i++) {
-        int64_t rest;
-        if (rmq_rest(&s->a->client, shard_text(s, before[i].master_address), &rest, err))
+    r->remains = (struct remains){0};
+    for (size_t i = 0; i < count; i++)
+        if (add_remains(r, &before[i], err))
             return -1;
-        r->messages += rest;
-    }
     if (shard_count_topics(s, &r->topics, &r->topic, err) || shard_find_masters(s, err))
         return -1;
     for (size_t i = 0; i < count; i++)
@@ -81,31 +96,45 @@ static int look(struct shard_change *s, struct err *err)
     return 0;
 }
 
-/* Dead letters and given-up transactions belong to no topic that a drain moves. */
-static int check_retained(struct shard_change *s, struct err *err)
+static enum remains_kind obstacle_of(const struct removal *r)
 {
-    for (const struct rmq_copies *g = s->groups; g < s->groups + s->count; g++) {
-        const struct rmq_broker master = {shard_text(s, g->master_address), g->broker_name};
-        int64_t given_up;
-        if (rmq_given_up_transactions(&s->a->client, &master, &given_up, err))
-            return -1;
-        if (given_up && !args_has(&s->a->args, DISCARD_RETAINED))
-            return err_set(err, ENOTSUP,
-                           "%.*s keeps %lld transactions that no producer has decided. Start their producers and run "
-                           "recheckTransactions, or add --" DISCARD_RETAINED,
-                           STR_ARG(master.name), (long long)given_up);
-        if (drained_broker_check_retained(s->a, &master, true, err))
-            return -1;
-    }
-    return 0;
+    return remains_obstacle(&r->remains, moves_consent(r->shard.a));
+}
+
+/* Fails if the shard has messages that only the user can give up. */
+static int check_consent(const struct removal *r, struct err *err)
+{
+    char text[REMAINS_TEXT];
+    const enum remains_kind kind = remains_question(&r->remains, moves_consent(r->shard.a), clock_wall_ms());
+    if (kind == REMAINS_KINDS)
+        return 0;
+    return err_set(err, ENOTSUP, "shard %.*s has to keep running, as it has %s", STR_ARG(r->shard.entry.name),
+                   remains_text(&r->remains, kind, text));
 }
 
 /* ---- draining ---- */
 
-static int move_topics(struct shard_change *s, struct err *err)
+static int check_keys(struct shard_change *s, struct err *err)
 {
+    struct moves m = {.brokers = s->brokers, .plan = moves_without_brokers};
+    const bool failed =
+        moves_of_all_topics(s->a, &m, err) || moves_look(s->a, &m, err) || moves_check_keys(s->a, &m, err);
+    moves_free(&m);
+    return failed ? -1 : 0;
+}
+
+/* If the moves stop for a decision, the error has the numbers of the whole shard instead of those of one topic and broker. */
+static int move_topics(struct removal *r, struct err *err)
+{
+    struct shard_change *s = &r->shard;
     struct moves m = {.brokers = s->brokers, .plan = moves_without_brokers, .finishes = true, .is_parallel = true};
-    return moves_of_all_topics(s->a, &m, err) ? -1 : moves_make(s->a, &m, err);
+    if (moves_of_all_topics(s->a, &m, err))
+        return -1;
+    if (moves_make(s->a, &m, err) == 0)
+        return 0;
+    if (err->code == ENOTSUP && m.stuck_count == 0 && look(s, IGNORED) == 0)
+        (void)check_consent(r, err);
+    return -1;
 }
 
 /* mqadmin and producers can still create topics there, so it drains until it finds nothing. */
@@ -113,12 +142,16 @@ static int drain(struct removal *r, struct err *err)
 {
     struct shard_change *s = &r->shard;
     struct str stuck = STR_NULL;
+    char text[REMAINS_TEXT];
     int64_t told = -1;
     for (int rounds = 0;; thread_sleep_ms(ROUND_MS)) {
-        if (shard_await(s, look, err) || (r->topics && (move_topics(s, err) || shard_await(s, look, err))))
+        if (shard_await(s, look, err) || (r->topics && (move_topics(r, err) || shard_await(s, look, err))))
             return -1;
-        if (r->topics == 0 && r->messages == 0)
-            return check_retained(s, err);
+        const enum remains_kind kind = obstacle_of(r);
+        if (r->topics == 0 && kind == REMAINS_KINDS)
+            return 0;
+        if (r->topics == 0 && check_consent(r, err))
+            return -1;
         rounds = r->topics && str_eq(r->topic, stuck) ? rounds + 1 : 0;
         if (rounds == STUCK_ROUNDS)
             return err_set(err, EBUSY,
@@ -126,12 +159,11 @@ static int drain(struct removal *r, struct err *err)
                            "or delete it; the same command continues",
                            STR_ARG(r->topic), STR_ARG(s->entry.name));
         stuck = r->topic;
-        if (r->topics == 0 && r->messages != told)
-            output_progress(&s->a->out,
-                            "%lld retries, delayed messages or open transactions hold shard %.*s; crocket groups shows "
-                            "the groups that have to consume them",
-                            (long long)r->messages, STR_ARG(s->entry.name));
-        told = r->messages;
+        if (r->topics || r->remains.of[kind].messages == told)
+            continue;
+        output_progress(&s->a->out, "shard %.*s still has %s", STR_ARG(s->entry.name),
+                        remains_text(&r->remains, kind, text));
+        told = r->remains.of[kind].messages;
     }
 }
 
@@ -215,15 +247,25 @@ static int open_again(struct shard_change *s, struct err *err)
     return shard_await(s, is_registered, err);
 }
 
+/* A replica that was out of sync when the shard was closed may be a master now. */
+static int let_go(struct shard_change *s, struct err *err)
+{
+    if (refuse_sends(s, err))
+        return -1;
+    struct rmq_brokers masters = {need(arena_calloc(&s->a->client.arena, s->count * sizeof *masters.items)), s->count};
+    for (size_t i = 0; i < s->count; i++)
+        masters.items[i] = master_of(s, &s->groups[i]);
+    return rmq_let_go(&s->a->client, &masters, moves_consent(s->a), err);
+}
+
 static int empty_shard(struct removal *r, struct err *err)
 {
     struct shard_change *s = &r->shard;
-    struct err why;
     for (;;) {
         if ((s->entry.state != SHARD_CLOSED && drain(r, err)) || close_and_look(r, err))
             return -1;
-        if (r->topics == 0 && r->messages == 0 && check_retained(s, &why) == 0)
-            return 0;
+        if (r->topics == 0 && obstacle_of(r) == REMAINS_KINDS)
+            return shard_await(s, let_go, err);
         if (open_again(s, err))
             return -1;
     }
@@ -314,10 +356,10 @@ static const struct arg_option options[] = {
     {"s", "shard", "NAME", false, "name of the shard; it may also follow the command"},
     {"w", "wait", "SECONDS", false, "seconds for clients to update their routes (default 35)"},
     {OPT_SHARD_TIMEOUT},
-    {NULL, DISCARD_RETAINED, NULL, false,
-     "do not keep dead letters, given-up transactions, or messages that only their retention holds there"},
+    {OPT_DISCARD_READ},
+    {OPT_DISCARD_RETAINED},
     {NULL, "accept-risks", NULL, false,
-     "go on although groups broadcast, or a broker that takes topics lacks some users"},
+     "go on although groups broadcast, sharding keys move, or a broker that takes topics lacks some users"},
     {NULL, "give-up", NULL, false, "the shard is lost for good: give up all its messages"},
 };
 
@@ -344,12 +386,13 @@ static int find_entry(struct shard_change *s, struct err *err)
     return 0;
 }
 
-static int preview(struct shard_change *s, struct err *err)
+static int preview(struct removal *r, struct err *err)
 {
+    struct shard_change *s = &r->shard;
     if (s->entry.state == SHARD_CLOSED)
         return output_progress(&s->a->out, "shard %.*s is drained, and only the last look is left",
                                STR_ARG(s->entry.name));
-    return move_topics(s, err) ? -1 : check_retained(s, err);
+    return move_topics(r, err) ? -1 : check_consent(r, err);
 }
 
 static int remove_shard(struct admin *a, struct err *err)
@@ -360,13 +403,13 @@ static int remove_shard(struct admin *a, struct err *err)
         return -1;
     if (args_has(&a->args, "give-up"))
         return give_up(s, err);
-    if (s->entry.state != SHARD_CLOSED &&
-        (shard_await(s, find_controllers, err) || shard_warn_of_keys(s, err) || shard_warn_of_trash(s, err)))
+    if (s->entry.state != SHARD_CLOSED && (shard_await(s, find_controllers, err) || shard_await(s, look, err) ||
+                                           check_keys(s, err) || shard_warn_of_trash(s, err)))
         return -1;
     if (s->entry.state == SHARD_ACTIVE && shard_check_broadcasters(s, err))
         return -1;
     if (args_has(&a->args, "dry-run"))
-        return preview(s, err);
+        return preview(&r, err);
     if (s->entry.state == SHARD_ACTIVE && shard_set_state(s, SHARD_LEAVING, err))
         return -1;
     if (empty_shard(&r, err) || forget(s, err) || shard_set_state(s, SHARD_UNKNOWN, err))

@@ -216,32 +216,3 @@ int shard_take_topics(struct shard_change *s, const struct rmq_shards *all, stru
         return 0;
     return moves_make(a, &(struct moves){names, moving, s->brokers, with_shard, .is_parallel = true}, err);
 }
-
-/* ---- removing a shard ---- */
-
-int shard_warn_of_keys(struct shard_change *s, struct err *err)
-{
-    struct rmq_client *c = &s->a->client;
-    struct str *topics;
-    size_t n, keyed = 0;
-    if (rmq_scale_topics(c, &topics, &n, err))
-        return -1;
-    for (size_t i = 0; i < n; i++) {
-        struct rmq_scale t;
-        struct shard_topic one;
-        bool is_risky = false;
-        const int found = look(c, topics[i], &t, err);
-        if (found < 0)
-            return -1;
-        if (found == 0 && uses(&t, &(struct rmq_shards){&s->entry, 1}, s->entry.name) &&
-            (describe(c, &t, &one, err) || moves_keys(c, &one, &is_risky, err)))
-            return -1;
-        if (is_risky)
-            topics[keyed++] = topics[i];
-    }
-    if (keyed)
-        admin_warn(need(arena_printf(&c->arena,
-                                     "these topics are not ordered, so their sharding keys move to other queues: %s",
-                                     some_of(c, topics, keyed))));
-    return 0;
-}

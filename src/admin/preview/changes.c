@@ -197,6 +197,8 @@ static const struct change_row {
     {REQ_MARK_RESENT, "mark", "dead letter of group", "consumerGroup", .brief = true},
     {REQ_ADD_GROUP_STARTS, "copy", "start times of groups", NULL},
     {REQ_GIVE_UP_RETAINED, "discard", "retained messages of topic", "topic", .brief = true},
+    {REQ_LET_GO, "remove", "emptied topic", "topic", .brief = true},
+    {REQ_NOTE_GIVEN_UP, "record", "given-up messages of broker", "leavingBroker", .brief = true},
     {REQ_GIVE_UP_SHARD, "discard", "messages of shard", "shard", .brief = true},
     {REQ_RESUME_RETENTION, "end", "pause of retention", NULL},
     {REQ_REBUILD_QUEUES, "dismiss", "finding about emptied queues", "topic", .brief = true},

@@ -1,13 +1,11 @@
 #include "broker/admin/give_up.h"
 
+#include "base/javahash.h"
 #include "broker/admin/topic_admin.h"
 #include "broker/broker_int.h"
 #include "broker/discard/discard.h"
 #include "broker/discard/discard_consumers.h"
 #include "broker/discard/discard_set.h"
-#include "broker/ha/long_lived.h"
-#include "broker/topic/topic_manager.h"
-#include "model/retention.h"
 #include "store/queue/consumequeue.h"
 
 #include <stdio.h>
@@ -18,34 +16,27 @@ static const char *const details[] = {
     [GIVEN_UP_OUTSIDE_LOG] = "given up to go back to Apache RocketMQ, before the end of their retention",
 };
 
-bool topic_has_promise(struct broker *b, struct str topic)
-{
-    const struct retention_defaults defaults = long_lived_defaults(b);
-    struct arena a = {0};
-    struct topic_config config;
-    bool has = topic_config_of(b->topics, topic, &a, &config)
-                   ? retention_promised_ms(retention_terms_of(&config), &defaults) > 0
-                   : !arena_ok(&a);
-    arena_free(&a);
-    return has;
-}
-
 struct giving_up {
     struct broker *b;
     enum given_up what;
 };
 
-static void note_queue(void *arg, struct cq *q)
+void queue_give_up(struct broker *b, const struct cq *q, int64_t from, enum given_up what)
 {
-    const struct giving_up *g = arg;
     const struct discard d = {.reason = DISCARD_DELETED,
                               .topic = cq_topic(q),
                               .queue_id = cq_id(q),
-                              .from = cq_min(q),
-                              .to = g->what == GIVEN_UP_OUTSIDE_LOG ? cq_log_min(q) : cq_max(q),
-                              .detail = str_from(details[g->what])};
+                              .from = from,
+                              .to = what == GIVEN_UP_OUTSIDE_LOG ? cq_log_min(q) : cq_max(q),
+                              .detail = str_from(details[what])};
     if (d.from < d.to)
-        discard_note(g->b, &d);
+        discard_note(b, &d);
+}
+
+static void note_queue(void *arg, struct cq *q)
+{
+    const struct giving_up *g = arg;
+    queue_give_up(g->b, q, cq_min(q), g->what);
 }
 
 bool topic_give_up(struct broker *b, const struct caller *c, struct str topic, enum given_up what, struct refusal *no)
@@ -66,5 +57,36 @@ bool shard_give_up(struct broker *b, struct str shard, int64_t id, struct refusa
                                       .log_offset = DISCARD_SHARD_OFFSETS + 2 * (id % INT32_MAX),
                                       .log_size = 1,
                                       .detail = str_from(detail)});
+    return discard_order_is_kept(b, no);
+}
+
+static void add_given_up(void *sum, const struct discard_record *r)
+{
+    const struct discard *d = &r->what;
+    if (d->reason == DISCARD_DELETED && r->state != DISCARD_RECOVERED && r->scope != DISCARD_OF_ORDER &&
+        d->kind == DISCARD_PLAIN && d->topic.len && d->group.len == 0)
+        *(int64_t *)sum += r->count;
+}
+
+int64_t given_up_here(struct broker *b)
+{
+    int64_t sum = 0;
+    discard_scan(b, add_given_up, &sum);
+    return sum;
+}
+
+bool given_up_elsewhere(struct broker *b, struct str broker, int64_t messages, struct refusal *no)
+{
+    char detail[256];
+    if (broker.len == 0 || broker.len > 127 || messages <= 0)
+        return refuse(no, REFUSED_INVALID_PARAMETER, "that is not the name of a broker and a number of messages");
+    snprintf(detail, sizeof detail, "%lld read or retained messages given up with %.*s", (long long)messages,
+             STR_ARG(broker));
+    /* A repetition has the same text, and so finds its record. */
+    discard_note(
+        b, &(struct discard){.reason = DISCARD_DELETED,
+                             .log_offset = DISCARD_SHARD_OFFSETS + 2 * (int64_t)(uint32_t)java_hash(str_from(detail)),
+                             .log_size = 1,
+                             .detail = str_from(detail)});
     return discard_order_is_kept(b, no);
 }

@@ -11,7 +11,6 @@
 #include "broker/admin/topic_admin.h"
 
 #include "base/log.h"
-#include "broker/admin/give_up.h"
 #include "broker/admin/new_queues.h"
 #include "broker/admin/retention_change.h"
 #include "broker/admin/topic_deletion.h"
@@ -38,8 +37,6 @@
 #include "os/clock.h"
 #include "store/deletion.h"
 #include <errno.h>
-
-enum { SOUGHT_MS = 35000 }; /* time until all producers know a new route: they ask for routes every 30 s */
 
 /* ---- changing ---- */
 
@@ -212,35 +209,6 @@ bool topics_remove(struct broker *b, const struct caller *c, const struct str *n
     /* Offsets are saved, too: if the deleted ones came back after a crash, consumers of a new topic of the same name
      * would skip its first messages. */
     return positions_are_kept(b, no);
-}
-
-static bool has_messages(struct broker *b, const struct topic *t)
-{
-    for (int32_t id = 0; id < t->read_queues || id < t->write_queues; id++)
-        if (queue_min_offset(b, t->name, id) < queue_max_offset(b, t->name, id))
-            return true;
-    return false;
-}
-
-bool topic_leave(struct broker *b, const struct caller *c, struct str name, struct str step, bool discards_retained,
-                 struct refusal *no)
-{
-    const struct topic *t = topic_find(b->topics, name);
-    if (t && !topic_step_is(b->topics, name, step))
-        return refuse(no, REFUSED_SYSTEM_BUSY, "topic %.*s has been moved again meanwhile", STR_ARG(name));
-    if (t && atomic_load(&t->sought_ms) && clock_mono_ms() - atomic_load(&t->sought_ms) < SOUGHT_MS)
-        return refuse(no, REFUSED_SYSTEM_BUSY, "producers still send messages of topic %.*s here", STR_ARG(name));
-    if (t && atomic_load(&t->unsure_ms) && has_messages(b, t)) /* an older tool does not know that */
-        return refuse(no, REFUSED_SYSTEM_BUSY, "topic %.*s keeps messages for the groups of a missing broker",
-                      STR_ARG(name));
-    bool retains = t && topic_has_promise(b, name) && has_messages(b, t);
-    if (retains && !discards_retained) /* nor that */
-        return refuse(no, REFUSED_ILLEGAL_OPERATION,
-                      "topic %.*s stays on %s, as its retention has not ended: --discard-retained deletes its messages",
-                      STR_ARG(name), b->conf->brokerName);
-    if (retains && !topic_give_up(b, c, name, GIVEN_UP_WITH_TOPIC, no))
-        return false;
-    return topics_remove(b, c, &name, 1, no);
 }
 
 /* That the table lacks a topic is no proof that it was deleted: the table may be lost. So only empty queues go. */

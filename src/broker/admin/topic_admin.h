@@ -24,10 +24,6 @@ void topic_wake_consumers(struct broker *b, struct str name);
 /* Deletes topics with their queues, offsets and retry topics; none of them if one may not be deleted. An unknown topic
  * is not an error. */
 bool topics_remove(struct broker *b, const struct caller *c, const struct str *names, size_t n, struct refusal *no);
-/* Deletes a topic that has moved to another broker. Refused if the topic has been moved again since `step` (MOVE_STEP
- * in queue_places.h), if producers still send to this broker, or if its retention promises messages here. */
-bool topic_leave(struct broker *b, const struct caller *c, struct str name, struct str step, bool discards_retained,
-                 struct refusal *no);
 
 bool topic_config_get(struct broker *b, const struct caller *c, struct str name, struct arena *a,
                       struct topic_config *out, struct refusal *no);

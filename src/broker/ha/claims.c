@@ -213,9 +213,14 @@ static void add_retry_owners(struct claim_search *u, const struct topic_claims *
     }
 }
 
-static bool counts_as_read(const struct claim_search *u, const struct topic *t, struct str topic)
+static bool counts_as_read(const struct broker *b, const struct topic *t, struct str topic)
 {
-    return (t ? t->system : topic_is_system(u->b->topics, topic)) || str_eqz(topic, u->b->conf->msgTraceTopicName);
+    return (t ? t->system : topic_is_system(b->topics, topic)) || str_eqz(topic, b->conf->msgTraceTopicName);
+}
+
+bool claims_count_as_read(const struct broker *b, struct str topic)
+{
+    return counts_as_read(b, topic_settings(b->topics, topic), topic);
 }
 
 /* Until the other brokers have named the groups of a topic that this one has got, any of them may be owed all of it. */
@@ -233,7 +238,7 @@ static void add_queue(void *arg, struct cq *q)
         c = &none;
     if (!c->is_sorted)
         sort_holdings(u, c, topic);
-    if (counts_as_read(u, c->t, topic)) {
+    if (counts_as_read(u->b, c->t, topic)) {
         report(u, q, STR_NULL, cq_next(q), CLAIM_FETCHED);
         return;
     }
@@ -262,7 +267,8 @@ static bool pop_holds(const struct claim_search *u, const struct pop_key *k, int
     struct store *s = u->b->store;
     const struct str popped = pop_normal_topic(k->topic, k->group);
     const struct topic *t = topic_settings(u->b->topics, k->topic);
-    return may_hold(u, t, k->group) && !counts_as_read(u, t, k->topic) && store_deleted_at(s, k->topic) <= log_offset &&
+    return may_hold(u, t, k->group) && !counts_as_read(u->b, t, k->topic) &&
+           store_deleted_at(s, k->topic) <= log_offset &&
            store_subscription_deleted_at(s, k->group, popped) <= log_offset;
 }
 
@@ -302,7 +308,7 @@ static void add_pops(void *arg, struct cq *q)
     }
 }
 
-enum read_offsets claims_each(struct broker *b, struct str topic, claim_fn *fn, void *arg)
+static enum read_offsets find_claims(struct broker *b, struct str topic, bool with_pops, claim_fn *fn, void *arg)
 {
     const struct topic *revive = b->pop ? b->pop->revive_topic : NULL;
     if (revive == NULL || broker_waits(b))
@@ -316,7 +322,8 @@ enum read_offsets claims_each(struct broker *b, struct str topic, claim_fn *fn, 
         store_each_queue_of(b->store, topic, add_queue, &u);
     else
         store_each_queue(b->store, add_queue, &u);
-    store_each_queue_of(b->store, revive->name, add_pops, &u);
+    if (with_pops)
+        store_each_queue_of(b->store, revive->name, add_pops, &u);
     u.is_unknown |= !arena_ok(&u.arena);
     claim_offsets_release(u.offsets);
     store_window_free(&u.window);
@@ -324,4 +331,14 @@ enum read_offsets claims_each(struct broker *b, struct str topic, claim_fn *fn, 
     arena_free(&u.scratch);
     arena_free(&u.arena);
     return u.is_unknown ? OFFSETS_UNKNOWN : OFFSETS_KNOWN;
+}
+
+enum read_offsets claims_each(struct broker *b, struct str topic, claim_fn *fn, void *arg)
+{
+    return find_claims(b, topic, true, fn, arg);
+}
+
+enum read_offsets claims_of_offsets(struct broker *b, struct str topic, claim_fn *fn, void *arg)
+{
+    return find_claims(b, topic, false, fn, arg);
 }

@@ -39,6 +39,11 @@ typedef void claim_fn(void *arg, const struct claim *c);
  * missing, and every message counts as unread. */
 enum read_offsets claims_each(struct broker *b, struct str topic, claim_fn *fn, void *arg);
 
+/* The same without the claims of pops, which last longer than the pops themselves. */
+enum read_offsets claims_of_offsets(struct broker *b, struct str topic, claim_fn *fn, void *arg);
+/* Returns whether nobody is ever owed the topic's messages: it is a system topic, or that of traces. */
+bool claims_count_as_read(const struct broker *b, struct str topic);
+
 /* Returns whether a group has a consumer for the topic, or has pulled it since this broker's start. */
 bool claims_group_reads(struct broker *b, const struct offset_holding *h);
 

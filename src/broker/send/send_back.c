@@ -24,6 +24,7 @@
 #include "broker/loop/put.h"
 #include "broker/pop/pop.h"
 #include "broker/schedule/schedule.h"
+#include "broker/send/send_int.h"
 #include "broker/timer/timer.h"
 #include "broker/topic/topic_manager.h"
 #include "message/failure_reason.h"
@@ -296,6 +297,8 @@ bool send_back(struct broker *b, const struct caller *c, const struct send_back_
     if (g == NULL)
         return refuse(no, REFUSED_SUBSCRIPTION_GROUP_NOT_EXIST, "subscription group not exist, %.*s " FAQ,
                       STR_ARG(a->group));
+    if (!send_check_broker(b, NULL, no))
+        return false;
     if (!(b->conf->brokerPermission & PERM_WRITE))
         return refuse(no, REFUSED_NO_PERMISSION, "the broker[%s] sending message is forbidden (brokerPermission=%d)",
                       b->conf->brokerIP1, b->conf->brokerPermission);

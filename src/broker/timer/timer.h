@@ -53,6 +53,23 @@ bool timer_has_saved(struct broker *b, struct timer_goal *goal);
 /* Returns the confirmed progress: the messages below queue_offset that were due before read_ms are delivered. */
 struct timer_goal timer_delivered(struct timer *t);
 
+/* ---- counting exactly: timer_count.c ---- */
+
+struct cq;
+struct timer_query {
+    const struct str *topics; /* none: all topics */
+    size_t count;
+    bool (*await_visible)(const struct cq *q, int64_t end); /* false: it has given up */
+};
+struct timer_counted {
+    int64_t messages, last_ms; /* last_ms: the latest delivery time */
+    struct str topic;          /* of that message, in the arena */
+};
+/* Counts the messages that wait on a master, without recalled ones and those of deleted topics. Returns false if that cannot be
+ * told now. May block. */
+MUST_USE bool timer_count(struct broker *b, const struct timer_query *query, struct arena *a,
+                          struct timer_counted *out);
+
 /* ---- comparing replicas ---- */
 
 /* Sums up the waiting messages that are stored below log_offset and stay in the wheel until due_after_ms. Replicas get the

@@ -212,6 +212,11 @@ struct timer_message {
 };
 /* Reads a message. It is valid until the next call. */
 MUST_USE enum read_verdict timer_read(struct timer *t, int64_t physical_offset, struct timer_message *m);
+/* The same for other threads, which have a window of their own. */
+MUST_USE enum read_verdict timer_read_in(const struct timer *t, struct store_window *w, int64_t physical_offset,
+                                         struct timer_message *m);
+/* Returns the id that a recall names: alone (Java 5.4 and later), or behind the topic (5.3.2, 5.3.3). */
+struct str timer_recalled_id(const struct timer_message *recall);
 /* Returns when the first stage ends of a message that is stored now; 0: it needs no stages. */
 int64_t timer_first_stage(const struct timer *t, int64_t now_ms, int64_t out_ms);
 /* Returns whether the message says when its stage ends. Those of older brokers and of Java's do not. */

@@ -59,13 +59,26 @@ static void look(struct timer_message *m)
     }
 }
 
-enum read_verdict timer_read(struct timer *t, int64_t physical_offset, struct timer_message *m)
+enum read_verdict timer_read_in(const struct timer *t, struct store_window *w, int64_t physical_offset,
+                                struct timer_message *m)
 {
     *m = (struct timer_message){.real_qid = -1, .out_ms = -1, .replaces = -1};
-    enum read_verdict found = store_read_next(t->b->store, physical_offset, &t->window, &m->v);
+    enum read_verdict found = store_read_next(t->b->store, physical_offset, w, &m->v);
     if (found == READ_FOUND)
         look(m);
     return found;
+}
+
+enum read_verdict timer_read(struct timer *t, int64_t physical_offset, struct timer_message *m)
+{
+    return timer_read_in(t, &t->window, physical_offset, m);
+}
+
+struct str timer_recalled_id(const struct timer_message *recall)
+{
+    struct str key = recall->delete_key, topic = recall->real_topic;
+    bool has_topic = topic.len && key.len > topic.len && str_starts(key, topic) && key.ptr[topic.len] == '+';
+    return has_topic ? str_skip(key, topic.len + 1) : key;
 }
 
 /* ---- stages ---- */

@@ -173,14 +173,6 @@ static struct str deleted_key(char key[KEY_MAX], struct str topic, struct str id
     return n < KEY_MAX ? str_make(key, (size_t)n) : STR_NULL;
 }
 
-/* Returns the id that a recall names: alone (Java 5.4 and later), or behind the topic (5.3.2, 5.3.3). */
-static struct str deleted_id(const struct timer_message *recall)
-{
-    struct str key = recall->delete_key, topic = recall->real_topic;
-    bool has_topic = topic.len && key.len > topic.len && str_starts(key, topic) && key.ptr[topic.len] == '+';
-    return has_topic ? str_skip(key, topic.len + 1) : key;
-}
-
 /* Records which message is recalled by the message of this entry. */
 static enum timer_outcome note_deleted(struct timer *t, const struct tlog_entry *u)
 {
@@ -190,7 +182,7 @@ static enum timer_outcome note_deleted(struct timer *t, const struct tlog_entry 
     if (!read_message(t, u, &m, &outcome))
         return outcome;
     char text[KEY_MAX];
-    struct str key = deleted_key(text, m.real_topic, deleted_id(&m));
+    struct str key = deleted_key(text, m.real_topic, timer_recalled_id(&m));
     if (str_is_null(key))
         return TIMER_PASSED;
     struct timer_deleted *d = map_get(&s->deleted, key);

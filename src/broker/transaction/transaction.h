@@ -13,6 +13,9 @@
 #include "message/topic_names.h"
 #include "message/transaction.h"
 
+/* its consumer offsets say up to where the half queue and the op queue are finished */
+#define TRANSACTION_GROUP "CID_RMQ_SYS_TRANS"
+
 struct broker;
 struct broker_loop;
 struct topic;

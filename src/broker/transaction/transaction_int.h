@@ -11,8 +11,6 @@
 #include "message/transaction.h"
 #include "os/repeater.h"
 
-/* its consumer offsets say up to where the half queue and the op queue are finished */
-#define TRANSACTION_GROUP  "CID_RMQ_SYS_TRANS"
 #define TRANSACTION_OP_TAG "d"
 /* property of a half message that was stored again: store time of its first copy */
 #define TRANSACTION_FIRST_STORED "TRAN_FIRST_STORE_TIME"

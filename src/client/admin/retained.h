@@ -1,14 +1,13 @@
 /*
  * Messages that a broker keeps because their topic's retention promises it, consumed or not (model/retention.h). Commands
- * that would end that promise refuse, unless they get the option below. Memory, errors and threads as in client.h.
+ * that would end that promise refuse, unless they get DISCARD_RETAINED. Memory, errors and threads as in client.h.
  */
 #ifndef CROCKET_CLIENT_ADMIN_RETAINED_H
 #define CROCKET_CLIENT_ADMIN_RETAINED_H
 
 #include "client/admin/topic.h"
+#include "model/remains.h"
 #include "model/retention.h"
-
-#define DISCARD_RETAINED "discard-retained" /* the name of that option in all commands */
 
 struct rmq_retained {
     struct str topic;
@@ -17,9 +16,6 @@ struct rmq_retained {
     int64_t last_ms; /* store time of the newest one; 0: unknown */
 };
 
-/* Returns retention_promised_ms of a topic on one broker. */
-int rmq_promised_ms(struct rmq_client *c, const char *address, const struct topic_config *topic, int64_t *out,
-                    struct err *err);
 /* Lists the topics of a broker that promise more than least_ms: those of dead letters that have messages, and the others also
  * if they are empty, as producers may fill them at any moment. *topics: all of its topics. */
 int rmq_retained_at(struct rmq_client *c, const char *address, int64_t least_ms, struct topic_config_wrapper *topics,
@@ -28,9 +24,5 @@ int rmq_retained_at(struct rmq_client *c, const char *address, int64_t least_ms,
  * commit log no longer has. Older brokers cannot record them; that is a warning in the log. */
 int rmq_give_up_retained(struct rmq_client *c, const char *address, struct str topic, bool outside_log,
                          struct err *err);
-
-enum { RETAINED_TEXT = 400 };
-/* Formats "20 messages of topic audit until 2027-12-29 17:40". */
-const char *rmq_retained_text(const struct rmq_retained *r, char out[RETAINED_TEXT]);
 
 #endif

@@ -36,6 +36,8 @@ static const struct noted_change changes[] = {
     {REQ_DELETE_TOPIC_IN_BROKER_LIST, "topic", NULL, "topicList", NULL, "deleted"},
     {REQ_PURGE_TOPIC, "topic", "topic", NULL, NULL, "purged"},
     {REQ_GIVE_UP_RETAINED, "topic", "topic", NULL, NULL, "retained messages given up"},
+    {REQ_LET_GO, "topic", "topic", NULL, NULL, "left this broker"},
+    {REQ_NOTE_GIVEN_UP, "broker", "leavingBroker", NULL, "messages", "given up"},
     {REQ_GIVE_UP_SHARD, "shard", "shard", NULL, NULL, "given up"},
     {REQ_UPDATE_AND_CREATE_SUBSCRIPTIONGROUP_LIST, "group", "groupName", "groupConfigList", NULL, "created or changed"},
     {REQ_DELETE_SUBSCRIPTIONGROUP, "group", "groupName", NULL, NULL, "deleted"},

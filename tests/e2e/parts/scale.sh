@@ -162,7 +162,7 @@ quick_scale() {
     rm -f "$E2E_WORK/scale.stop"
     step "scale: java: clients" scale_clients java scale_java || return
     step "scale: a move whose command is killed, and goes on" scale_moves 1 || return
-    step "scale: one broker gives up all" scale_admin drain broker-b -w 0 || return
+    step "scale: one broker gives up all" scale_admin drain broker-b -w 0 --accept-risks || return
     touch "$E2E_WORK/scale.stop"
     step "scale: java: no send failed, each message came once, in order" scale_end java
 }
@@ -184,7 +184,7 @@ part_scale() {
     sleep 5
     step "scale: ${CROCKET_E2E_MOVES:-4} moves, half of them with a command that is killed" scale_moves "${CROCKET_E2E_MOVES:-4}" || return
     step "scale: one broker gets a fifth" scale_admin share broker-c=20% -w 0 || return
-    step "scale: another one gives up all" scale_admin drain broker-b -w 0 || return
+    step "scale: another one gives up all" scale_admin drain broker-b -w 0 --accept-risks || return
     step "scale: to the last one" scale_both broker-e || return
     sleep 5
     touch "$E2E_WORK/scale.stop"

@@ -403,6 +403,6 @@ must 'but nothing else' closed client 22 8080 9878 10912 10922 10932
 must 'the doctor finds nothing with a shard' on 4 'crocket doctor'
 must 'a machine that replaces its first one does not add it again' adds_only_once
 must 'a consumer gets all that was acknowledged' consumes_all
-must 'the shard is removed' on 1 'timeout 400 crocket admin removeShard two'
+must 'the shard is removed' on 1 'timeout 400 crocket admin removeShard two --discard-read'
 for i in 4 5 6; do must "its machine $((i - 3)) is deleted" lose $i; done
 must 'the cluster is healthy without it' on 1 'crocket health && crocket doctor'

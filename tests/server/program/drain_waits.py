@@ -35,8 +35,9 @@ client.send("orders", "fails")
 until(lane_fails, 30, "the lane gets the message")
 client.send("unread", "waits")
 
-until(lambda: "1 messages are still to come where it leaves: retries of groups or their lanes" in drain("orders"), 20, "the retry is told")
+until(lambda: "still there: 1 delayed messages, such as of topic orders, until 20" in drain("orders"), 20, "the retry is told")
 assert "1 messages still wait to be consumed" in (said := drain("unread")), said
+assert "1 messages that no group reads, such as of topic unread, until 20" in said, said
 assert "until clients know the new route" in (said := drain("empty")), said
 assert "0 messages" not in (said := drain("orders") + drain("empty")), said
 

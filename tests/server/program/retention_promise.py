@@ -2,6 +2,7 @@
 # label: patient
 
 import json
+import re
 import subprocess
 from pathlib import Path
 
@@ -35,23 +36,23 @@ def given_up(topic):
 
 def moves_keep_the_promise():
     move = "admin scale audit --brokers broker-b -w 0"
-    assert f"unless you add {OPTION}" in said(f"{move} --dry-run")
-    assert "broker-a retains 3 messages of topic audit until" in said(f"{move} --finish --dry-run", 1)
-    assert "they are discarded" in said(f"{move} --finish --dry-run {OPTION}")
+    assert f"or add {OPTION}" in said(f"{move} --dry-run")
+    assert re.search("broker-a has 3 .* own retention, such as of topic audit, until", said(f"{move} --finish --dry-run --discard-read", 1))
+    assert "broker-a gives up 3 " in said(f"{move} --finish --dry-run {OPTION}")
     assert "done, except for the retained messages" in said(move)
     assert OPTION in said(f"{move} --finish", 1)
     step = json.loads(client.ask(A, 351, dict(topic="audit"))[-1])["attributes"]["move.step"]
     try:
         client.ask(A, DELETE_TOPIC, dict(topic="audit", moveStep=step))  # as an older tool does
     except Refused as refusal:
-        assert "its retention has not ended" in str(refusal), refusal
+        assert OPTION in str(refusal), refusal
     assert stored("audit") == 3 and given_up("audit") == 0
 
 
 def ordered_and_static_topics_keep_it_too():
     create("fifo", A, "-a +reserve.time=30d,+message.type=FIFO")
     client.send("fifo", "one", order="k")
-    assert "retains 1 messages of topic fifo" in said("admin scale fifo --brokers broker-b -w 0 --finish", 1)
+    assert re.search("has 1 .* topic fifo", said("admin scale fifo --brokers broker-b -w 0 --finish", 1))
     route = json.loads(crocket("admin topicRoute -t fifo").stdout)["queueDatas"]
     assert [row["brokerName"] for row in route if row["writeQueueNums"]] == ["broker-b"] and stored("fifo") == 1
     assert "Consumers read" not in said("admin updateTopic -c DefaultCluster -t fifo -a +reserve.time=31d")
@@ -59,13 +60,13 @@ def ordered_and_static_topics_keep_it_too():
     crocket(f"admin updateTopic -b {A} -t fixed -a +reserve.time=30d")
     crocket("send fixed", input="one\n")
     crocket("admin remappingStaticTopic -t fixed -b broker-b")
-    assert "retains 1 messages of topic fixed" in said("admin drain broker-a --dry-run")
+    assert "broker-a keeps 6 dead letters or messages within" in said("admin drain broker-a --dry-run")  # 3 of audit, and 1 of each other topic
     for topic in "fifo", "fixed":
         crocket(f"admin deleteTopic -c DefaultCluster -t {topic} --yes")
 
 
 def drain_ends_with_a_deleted_topic_and_keeps_dead_letters():
-    assert "1 messages of topic %DLQ%reader" in said("admin drain broker-a --dry-run")
+    assert "such as of topic %DLQ%reader" in said("admin drain broker-a --dry-run")
     command = [CROCKET, *"admin drain broker-a -t unread -w 0 --finish".split()]
     with subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True) as drain:
         next(line for line in drain.stdout if "delete the topic" in line)
@@ -73,10 +74,11 @@ def drain_ends_with_a_deleted_topic_and_keeps_dead_letters():
         assert drain.wait(60) == 0, drain.stdout.read()
     said(f"admin scale audit --brokers broker-b -w 0 --finish {OPTION}")
     assert stored("audit") == 0 and given_up("audit") == 3
-    assert "must not stop" in said("admin drain broker-a -w 0 --finish", 1)
+    assert "must not stop" in said("admin drain broker-a -w 0 --finish --discard-read", 1)
     assert given_up("%DLQ%reader") == 0
     assert "its server can stop" in said(f"admin drain broker-a -w 0 --finish {OPTION}")
     assert given_up("%DLQ%reader") == 1
+    assert "unable to service" in said(f"send late --address {A} -m lost", 1)
 
 
 def log_has_expired():

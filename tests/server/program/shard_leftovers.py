@@ -1,4 +1,4 @@
-"""removeShard finds what a plain lag does not show: the other topics of a running group, broadcasts, given-up transactions and the trash."""
+"""removeShard finds what a plain lag does not show: the other topics of a running group, read messages, sharding keys, broadcasts, given-up transactions and the trash."""
 # label: patient
 
 import json
@@ -11,7 +11,7 @@ from server.program.support.shard_machines import FIRST
 
 OPEN = dict(authenticationEnabled="false", authorizationEnabled="false", administrationFromAnywhere="true")
 SETTINGS = dict(OPEN, transactionCheckInterval=500, transactionTimeOut=500, transactionCheckMax=1)
-PREVIEW = "admin removeShard two --dry-run"
+PREVIEW = "admin removeShard two --dry-run --discard-read"
 
 
 def new_client():
@@ -38,7 +38,15 @@ crocket("send refunds --broker two-broker-a -m unread")
 client.join("orders", "shop")
 assert unread_on_shard("refunds") == 1
 assert len(list(client.consume("refunds", "shop"))) == 1 and unread_on_shard("refunds") == 0
+exits(1, "has 1 read messages .* topic refunds, until 20.*--discard-read", "admin removeShard two --dry-run")
 crocket(PREVIEW)
+
+crocket("create topic carts --queues 1")
+crocket("send carts --order alice -m lamp")
+exits(1, "sharding keys .* overtake unread ones: carts. Nothing was moved", "admin removeShard two --discard-read")
+assert "overtake unread ones: carts" in crocket(f"{PREVIEW} --accept-risks").stderr
+crocket("admin deleteTopic -c DefaultCluster -t carts --yes")
+crocket("admin emptyTrash -c DefaultCluster --yes")
 
 crocket("delete topic gone")
 assert "whole only until then: gone" in crocket(PREVIEW).stderr

@@ -6,7 +6,7 @@ from pathlib import Path
 
 from harness.machines import address, until
 from harness.protocols.remoting import Remoting
-from harness.servers import START_S, crocket, exits, says, servers
+from harness.servers import START_S, crocket, exits, output, says, servers
 from server.program.support import shard_machines as machines
 from server.program.support.shard_machines import FIRST, await_saying, in_background, masters, shards_of
 
@@ -62,16 +62,18 @@ exits(0, "", "doctor", START_S)
 
 # A delayed message holds the shard, and so does a topic that mqadmin creates there meanwhile.
 crocket("send orders --broker two-broker-a --delay 50s -m late")
-crocket("admin removeShard two --dry-run")
+REMOVE = "admin removeShard two --accept-risks --discard-read"
+exits(1, "keep running, as it has [0-9]+ read messages .* until 20.*--discard-read", "admin removeShard two --accept-risks --dry-run")
+crocket(f"{REMOVE} --dry-run")
 assert shards_of("orders") == {"first", "two"}
-interrupted = in_background("admin removeShard two -w 1")
+interrupted = in_background(f"{REMOVE} -w 1")
 await_saying(interrupted, "new messages go to the new places")
 interrupted.crash()
 crocket("create topic new --queues 1")
 assert shards_of("new") == {"first"}
 crocket("delete topic carts")  # no group reads it
 master = Remoting(machines.list_of(FIRST, ";")).masters()["two-broker-b"]
-removal = in_background("admin removeShard two -w 10")
+removal = in_background(f"{REMOVE} -w 10")
 until(lambda: "is in no route" in removal.log() or removal.poll() is not None, 300, "the shard is drained")
 crocket(f"admin updateTopic -b {master} -t sneaked -r 1 -w 1")
 await_saying(removal, "drained again")
@@ -80,6 +82,7 @@ assert len(masters()) == 3 and shards_of("sneaked") == {"first"}
 crocket(f"admin updateTopic -b {master} -t direct -r 1 -w 1")
 exits(1, "unable to service", f"send direct --address {master} -m lost")
 machines.stop_all(TWO)
+assert "messages given up with two-broker-a" in output("admin listDiscards -c DefaultCluster")
 
 until(lambda: "late" in Path("orders.got").read_text(), 30, "the delayed message has come")
 assert (ordered := application.finish()["accounts"]) == sorted(ordered)

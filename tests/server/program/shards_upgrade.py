@@ -50,7 +50,7 @@ crocket(ADD)
 assert shards_of("orders", TLS) == shards_of("accounts", TLS) == {"first", "two"}
 application.await_stored_on("orders", "two")
 exits(0, "", f"doctor {TLS}", 60)
-crocket(f"admin removeShard two -w 1 {TLS}", seconds=400)
+crocket(f"admin removeShard two -w 1 --discard-read {TLS}", seconds=400)
 machines.stop_all(TWO)
 assert (ordered := application.finish()["accounts"]) == sorted(ordered)
 exits(0, "", f"doctor {TLS}", 60)

@@ -127,7 +127,7 @@ class Drained(Condition):
 
     def begin(self, operations):
         first, other = self.servers["first"], self.servers["other"]
-        self.cluster.admin("drain broker-a -w 0")
+        self.cluster.admin("drain broker-a -w 0 --accept-risks")
         # A broker stores a topic's messages itself until it has fetched the route.
         port = f"{int(other.remoting.split(':')[1]):08X}"
         for one in operations:

@@ -146,6 +146,7 @@ static void scale_gives_a_new_master_the_offsets_of_stopped_groups(void **state)
                                                      {REQ_QUERY_TOPIC_CONSUME_BY_WHO, .body = "{'groupList':['shop']}"},
                                                      {REQ_GET_TOPIC_STATS_INFO},
                                                      {REQ_GET_CONSUME_STATS},
+                                                     {REQ_COUNT_REMAINS, .response = RESP_REQUEST_CODE_NOT_SUPPORTED},
                                                      {REQ_GET_ALL_MESSAGE_REQUEST_MODE},
                                                      {REQ_GET_ALL_SUBSCRIPTIONGROUP_CONFIG},
                                                      {REQ_QUERY_CONSUMER_OFFSET, .fields = "offset=5"}};

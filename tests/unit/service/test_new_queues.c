@@ -1,5 +1,6 @@
 /* Where groups begin that have no offset here, but may have begun on other brokers. */
 #include "broker/admin/group_admin.h"
+#include "broker/admin/leaving.h"
 #include "broker/admin/new_queues.h"
 #include "broker/admin/purge.h"
 #include "broker/admin/topic_admin.h"
@@ -332,6 +333,13 @@ static void no_group_is_new_until_all_brokers_have_responded(void **state)
     assert_int_equal(offset_start_time(bare.b->offsets, SHOP, T), other.shop.ms);
 }
 
+/* Its unread messages keep the topic in any case. */
+static bool stays_for_a_missing_broker(void)
+{
+    assert_false(topic_leave(bare.b, &bare_caller, T, STR_LIT(""), (struct remains_consent){0}, &no));
+    return strstr(no.text, "missing broker") != NULL;
+}
+
 static void a_broker_that_stays_away_is_given_up_after_the_retention(void **state)
 {
     other.left_ms = ago(60 * 68);
@@ -339,17 +347,16 @@ static void a_broker_that_stays_away_is_given_up_after_the_retention(void **stat
     assert_int_equal(told("any"), 1);
     pass(2LL * HOUR_MS);
     assert_int_equal(begin_of("any", 4), 4);
-    assert_true(topic_leave(bare.b, &bare_caller, T, STR_LIT(""), false, &no));
+    assert_false(stays_for_a_missing_broker());
 }
 
 static void the_topic_leaves_only_after_an_operator_has_given_up(void **state)
 {
     other.left_ms = ago(1);
     add_topic();
-    assert_false(topic_leave(bare.b, &bare_caller, T, STR_LIT(""), false, &no));
-    assert_non_null(strstr(no.text, "missing broker"));
+    assert_true(stays_for_a_missing_broker());
     assert_true(update(T, "-local.unasked", ""));
-    assert_true(topic_leave(bare.b, &bare_caller, T, STR_LIT(""), false, &no));
+    assert_false(stays_for_a_missing_broker());
 }
 
 static void the_attribute_of_an_older_release_counts_until_its_broker_responds(void **state)

@@ -40,9 +40,9 @@ function said(move: Move): string {
   if (move.paused) return t("paused");
   if (move.phase !== "done") return "";
   if (move.fixed !== undefined && move.fixed.length > 0) return `${t("Static topics stay")}: ${move.fixed.join(", ")}`;
-  if (move.rest === undefined) return t("Done");
-  const rest = move.rest > 0 ? `${t("still has messages of other kinds, such as retries and delayed ones")}: ${count(move.rest)}` : t("has nothing left for consumers: its server can stop");
-  return `${move.subject} ${rest}`;
+  if (move.closed === true) return `${move.subject} ${t("has nothing left for consumers: its server can stop")}`;
+  if (move.stays !== undefined) return t("Messages stay where they are. To give them up, repeat this and choose so");
+  return move.gesture === "Drain" ? `${move.subject} ${t("still has topics: drain it again")}` : t("Done");
 }
 
 function Progress(props: { move: Move; choose: Choose }): JSX.Element {
@@ -63,6 +63,7 @@ function Progress(props: { move: Move; choose: Choose }): JSX.Element {
         ))}
       </ol>
       {move.error !== undefined && <p class="alarm" role="alert">{move.error}</p>}
+      {move.stays !== undefined && <p class="note">{move.stays}</p>}
       <p class="choices">
         {move.phase !== "done" && <button onClick={() => hold(move.id, !move.paused)}>{t(move.paused ? "Continue" : "Pause")}</button>}
         {move.moved && move.topics.length > 0 && <button onClick={() => choose({ gesture: "Change back", move })}>{t("Change back")} …</button>}

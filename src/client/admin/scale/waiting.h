@@ -1,6 +1,6 @@
 /*
  * Messages that a broker will store later: delayed and timed ones, half messages, and popped ones that are not
- * acknowledged. They are lost if their topic is deleted or the broker is removed first.
+ * acknowledged. These numbers are for display, and work with any broker. What may leave a broker is counted as in leaving.h.
  */
 #ifndef CROCKET_CLIENT_ADMIN_WAITING_H
 #define CROCKET_CLIENT_ADMIN_WAITING_H
@@ -21,10 +21,6 @@ struct rmq_waiting {
     size_t timed_count;
 };
 int rmq_waiting(struct rmq_client *c, const char *address, struct rmq_waiting *out, struct err *err);
-/* Counts all messages that a broker still has to deliver: waiting ones, and those that its groups have not consumed. */
-int rmq_rest(struct rmq_client *c, const char *address, int64_t *rest, struct err *err);
-/* Counts the half messages that the broker has given up, and that recheckTransactions can still bring back. */
-int rmq_given_up_transactions(struct rmq_client *c, const struct rmq_broker *b, int64_t *count, struct err *err);
 
 /* Counts the waiting messages of one topic, and those that its groups will retry. Java's brokers do not tell the
  * topics, so all their waiting messages count, except timed ones of other topics. */

@@ -2,12 +2,12 @@
  * Shows and changes which brokers carry which topics (client/admin/scale/scale.h). A page can let consumers find the
  * new queues first: "step":"open" only creates them, and the same call with "step":"switch", "wait" seconds later, sends
  * messages there. Without a step both happen at once, unless a group broadcasts. Calls can be repeated: when nothing is
- * left to change, they delete topics from brokers that have no messages left.
+ * left to change, they delete topics from brokers where nothing holds them, and close a drained broker. "discardRead",
+ * "discardRetained" and "acceptRisks" are the options of the commands.
  */
 #include "client/admin/scale/scale.h"
 
 #include "client/admin/new_queues.h"
-#include "client/admin/scale/waiting.h"
 #include "serve/console/api/api_plan.h"
 
 #include <errno.h>
@@ -23,6 +23,11 @@ static void write_broker(struct jw *w, const struct rmq_scale *s, const struct r
         jw_members(w, JW("next", b->next), JW_DOUBLE("nextPart", rmq_scale_part(s, b, true)));
     jw_members(w, JW("stored", b->stored), JW("left", b->left + b->waiting), JW("updated", b->updated_ms),
                JW_BOOL("leaving", planned ? rmq_scale_goes(s, b) : rmq_scale_is_leaving(s, b)));
+    if (b->remains) {
+        jw_kobject(w, "remains");
+        remains_write(w, b->remains);
+        jw_end_object(w);
+    }
     jw_end_object(w);
 }
 
@@ -78,7 +83,15 @@ struct planned {
     struct rmq_scale s;
     struct err err;
     bool failed;
+    bool moves_keys; /* of a drain */
 };
+
+static struct remains_consent consent_of(const struct api *a)
+{
+    return (struct remains_consent){json_bool(a->given, "discardRead", false),
+                                    json_bool(a->given, "discardRetained", false),
+                                    json_bool(a->given, "acceptRisks", false)};
+}
 
 static void write_changes(struct api *a, const struct planned *p)
 {
@@ -104,10 +117,20 @@ static bool concerns(const struct rmq_scale *s, struct str broker)
     return some;
 }
 
+/* Then the move of an ordered topic needs a further change before it can end. */
+static bool forwards(const struct rmq_scale *s)
+{
+    for (size_t i = 0; i < s->count; i++)
+        if (s->brokers[i].out && rmq_scale_forwards(s, &s->brokers[i]))
+            return true;
+    return false;
+}
+
 /* Writes the topics that the change affects, and returns their number. */
 static size_t write_topics(struct api *a, const struct planned *all, size_t n)
 {
     struct jw *w = &a->out;
+    struct err why;
     size_t shown = 0;
     jw_karray(w, "topics");
     for (size_t i = 0; i < n; i++) {
@@ -116,6 +139,10 @@ static size_t write_topics(struct api *a, const struct planned *all, size_t n)
         jw_begin_object(w);
         write_carriers(w, &all[i].s, true);
         jw_kbool(w, "changes", !all[i].s.is_static && rmq_scale_changes(&all[i].s));
+        if (all[i].moves_keys)
+            jw_kbool(w, "movesKeys", true);
+        if (!forwards(&all[i].s) && rmq_scale_check_stays(&all[i].s, &why))
+            jw_kstr(w, "stays", str_from(why.text));
         if (all[i].failed)
             jw_kstr(w, "error", api_error(a, &all[i].err));
         jw_end_object(w);
@@ -143,20 +170,35 @@ static void write_wait(struct api *a, const struct planned *all, size_t n)
     jw_ki64(&a->out, "wait", seconds);
 }
 
-static int apply(struct api *a, struct rmq_scale *s, struct err *err)
+static int apply(struct api *a, struct planned *p)
 {
-    struct str step = str_trim(json_str(a->given, "step"));
+    struct rmq_scale *s = &p->s;
+    const bool only_opens = str_eqz(str_trim(json_str(a->given, "step")), "open");
     size_t removed;
     if (s->is_static)
         return 0;
-    if (gains_queues(s) && api_check_steps(a, s->topic, err))
+    if (gains_queues(s) && api_check_steps(a, s->topic, &p->err))
         return -1;
-    if (rmq_scale_changes(s))
-        return rmq_scale_open(a->client, s, err) || (!str_eqz(step, "open") && rmq_scale_switch(a->client, s, err)) ? -1
-                                                                                                                    : 0;
-    if (str_eqz(step, "open"))
-        return 0;
-    return rmq_scale_clean(a->client, s, &removed, err) ? -1 : rmq_scale_check_retained(s, err);
+    if (p->moves_keys && !s->consent.risks)
+        return err_set(&p->err, EBUSY,
+                       "topic %.*s is not ordered, so its sharding keys would move to other queues: that needs "
+                       "\"acceptRisks\"",
+                       STR_ARG(s->topic));
+    if (!rmq_scale_changes(s))
+        return only_opens ? 0 : rmq_scale_clean(a->client, s, &removed, &p->err);
+    if (rmq_scale_revive(a->client, s, 1, &p->err) || rmq_scale_open(a->client, s, &p->err))
+        return -1;
+    return only_opens ? 0 : rmq_scale_switch(a->client, s, &p->err);
+}
+
+static plan_fn without_broker;
+
+static int make_plan(struct api *a, struct str topic, plan_fn *plan, struct planned *p)
+{
+    if (rmq_scale_look(a->client, topic, &p->s, &a->err) || plan(a, &p->s) ||
+        rmq_scale_count(a->client, &p->s, consent_of(a), &a->err))
+        return -1;
+    return plan == without_broker ? rmq_scale_moves_keys(a->client, &p->s, &p->moves_keys, &a->err) : 0;
 }
 
 static int change(struct api *a, const struct str *topics, size_t n, plan_fn *plan, size_t *shown)
@@ -165,10 +207,10 @@ static int change(struct api *a, const struct str *topics, size_t n, plan_fn *pl
     if (all == NULL)
         return err_set(&a->err, ENOMEM, "out of memory for a list of topics");
     for (size_t i = 0; i < n; i++)
-        if (rmq_scale_look(a->client, topics[i], &all[i].s, &a->err) || plan(a, &all[i].s))
+        if (make_plan(a, topics[i], plan, &all[i]))
             return -1;
     for (size_t i = 0; i < n && !api_is_preview(a); i++)
-        all[i].failed = apply(a, &all[i].s, &all[i].err) != 0;
+        all[i].failed = apply(a, &all[i]) != 0;
     api_changes_begin(a);
     for (size_t i = 0; i < n; i++)
         write_changes(a, &all[i]);
@@ -230,23 +272,31 @@ int api_scale(struct api *a)
 
 static int without_broker(struct api *a, struct rmq_scale *s)
 {
-    return s->is_static ? 0 : rmq_scale_without(s, api_given(a, "broker"), &a->err);
+    return s->is_static ? 0 : rmq_scale_without(a->client, s, api_given(a, "broker"), &a->err);
 }
 
-/* Writes how many messages the broker still has to deliver or to retain. At 0 its server can be stopped. */
-static int write_rest(struct api *a)
+/* Writes how many messages hold the broker. Unless this is a preview, it closes the broker if nothing does. */
+static int end_drain(struct api *a)
 {
-    const char *address = api_broker(a, api_given(a, "broker"), 0);
-    struct topic_config_wrapper topics;
-    struct rmq_retained *retained;
-    size_t count;
-    int64_t rest;
-    if (address == NULL || rmq_rest(a->client, address, &rest, &a->err) ||
-        rmq_retained_at(a->client, address, 0, &topics, &retained, &count, &a->err))
+    const struct rmq_broker master = {api_broker(a, api_given(a, "broker"), 0), api_given(a, "broker")};
+    struct rmq_remains r;
+    struct err why;
+    int64_t rest = 0;
+    if (master.address == NULL)
         return -1;
-    for (size_t i = 0; i < count; i++)
-        rest += retained[i].messages;
+    if (rmq_remains(a->client, &master, STR_NULL, &r, &why)) {
+        jw_kstr(&a->out, "stays", api_error(a, &why));
+        return 0;
+    }
+    for (enum remains_kind kind = 0; kind < REMAINS_KINDS; kind++)
+        rest += remains_hold(&r.counts, kind, consent_of(a)) ? r.counts.of[kind].messages : 0;
     jw_ki64(&a->out, "rest", rest);
+    if (api_is_preview(a))
+        return 0;
+    if (rmq_retire_broker(a->client, &master, consent_of(a), &why))
+        jw_kstr(&a->out, "stays", api_error(a, &why));
+    else
+        jw_kbool(&a->out, "closed", true);
     return 0;
 }
 
@@ -255,7 +305,7 @@ int api_drain(struct api *a)
     bool left;
     if (change_all(a, without_broker, &left))
         return -1;
-    return left || !str_blank(json_str(a->given, "topic")) ? 0 : write_rest(a);
+    return left || !str_blank(json_str(a->given, "topic")) ? 0 : end_drain(a);
 }
 
 static int share_of(struct api *a, struct rmq_scale *s)

@@ -1,5 +1,6 @@
 /* Administration of topics. */
 #include "broker/admin/give_up.h"
+#include "broker/admin/leaving.h"
 #include "broker/admin/static_topic.h"
 #include "broker/admin/topic_admin.h"
 #include "broker/admin/topic_starts.h"
@@ -107,9 +108,41 @@ static bool create_topics(struct rem_request *rq, const void *header, struct jw 
 static bool delete_topic(struct rem_request *rq, const void *header, struct jw *w, struct refusal *no)
 {
     const struct delete_topic_req *h = header;
+    const struct remains_consent consent = {.retained = str_eqz(h->discards, "true")};
     struct broker *b = face_of(rq)->broker;
     return str_is_null(h->step) ? topics_remove(b, CALLER(rq), &h->topic, 1, no)
-                                : topic_leave(b, CALLER(rq), h->topic, h->step, str_eqz(h->discards, "true"), no);
+                                : topic_leave(b, CALLER(rq), h->topic, h->step, consent, no);
+}
+
+static bool count_remains(struct rem_request *rq, const void *header, struct jw *w, struct refusal *no)
+{
+    const struct remains_req *h = header;
+    struct inventory inventory = {face_of(rq)->broker, h->topic.len ? h->topic : STR_NULL, rq->arena};
+    if (!remains_count(&inventory, CALLER(rq), no))
+        return false;
+    remains_write(w, &inventory.remains);
+    body_write_texts(w, "broadcasters", inventory.broadcasters, inventory.broadcaster_count);
+    return true;
+}
+
+static bool let_go(struct rem_request *rq, const void *header, struct jw *w, struct refusal *no)
+{
+    const struct let_go_req *h = header;
+    const struct remains_consent consent = {h->read, h->retained, h->risks};
+    struct broker *b = face_of(rq)->broker;
+    int64_t given_up;
+    if (h->topic.len)
+        return topic_leave(b, CALLER(rq), h->topic, h->step, consent, no);
+    if (!broker_leave(b, CALLER(rq), consent, &given_up, no))
+        return false;
+    jw_ki64(w, "givenUp", given_up);
+    return true;
+}
+
+static bool note_given_up(struct rem_request *rq, const void *header, struct jw *w, struct refusal *no)
+{
+    const struct given_up_req *h = header;
+    return given_up_elsewhere(face_of(rq)->broker, h->broker, h->messages, no);
 }
 
 static bool give_up(struct rem_request *rq, const void *header, struct jw *w, struct refusal *no)
@@ -279,6 +312,9 @@ static const struct rem_op rows[] = {
     {REM_CODE(DELETE_TOPIC_IN_BROKER_LIST), FACE_WRITE(delete_topics), .lane = REM_LANE_WORKER, .operation = OP_QUEUES},
     {REM_CODE(GIVE_UP_RETAINED), FACE_WRITE(give_up), .lane = REM_LANE_WORKER, .operation = OP_QUEUES},
     {REM_CODE(GIVE_UP_SHARD), FACE_WRITE(give_up_shard), .lane = REM_LANE_WORKER, .operation = OP_QUEUES},
+    {REM_CODE(COUNT_REMAINS), FACE_MEMBERS(count_remains), .lane = REM_LANE_WORKER, .operation = OP_QUEUES},
+    {REM_CODE(LET_GO), FACE_MEMBERS(let_go), .lane = REM_LANE_WORKER, .operation = OP_QUEUES},
+    {REM_CODE(NOTE_GIVEN_UP), FACE_WRITE(note_given_up), .lane = REM_LANE_WORKER, .operation = OP_QUEUES},
     {REM_CODE(GET_GROUP_STARTS), .fn = group_starts, .write = write_group_starts},
     {REM_CODE(ADD_GROUP_STARTS), FACE_WRITE(add_group_starts), .lane = REM_LANE_WORKER},
     {REM_CODE(QUERY_TOPIC_CONSUME_BY_WHO), FACE_MEMBERS(consumers_of_topic), .lane = REM_LANE_WORKER},

@@ -46,7 +46,7 @@ def restore_first_machines():
 
 def remove_by_hand():
     works("the message is still there", execute("crocket consume orders -g late --count 1 --timeout 60s", check=False), "hello")
-    execute("crocket admin removeShard two -w 0")
+    execute("crocket admin removeShard two -w 0 --discard-read")
     works("an uninstall works when the shard has left already", uninstall())
     await_machines(TWO, 0)
 

@@ -63,6 +63,9 @@ def take_name_twice():
 
 
 def keep_unread():
+    fails("an uninstall fails for read messages", uninstall(options="--timeout 5m"), f"{TWO}-shard")
+    works("the log says until when they stay", job_log(), "--discard-read")
+    manual.follow("shard.discardRead=true")
     before = running(TWO)
     send_unread()
     fails("an uninstall fails while a message is unread", uninstall(options="--timeout 60s"), f"{TWO}-shard")

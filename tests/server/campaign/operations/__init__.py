@@ -223,6 +223,15 @@ def kill_during_move(trial, command):
     trial.wait_until_whole()
 
 
+def crash_master(trial):
+    """Kills the master of the pending messages, and gives it its role back. Whatever it only counted in memory is wrong then."""
+    master = trial.master()
+    master.kill()
+    wait_for_other_master(trial, master)
+    master.start()
+    make_master(trial, master)
+
+
 def remove_folders(machine, name):
     for folder, inside, _ in os.walk(machine.data):
         if name in inside:

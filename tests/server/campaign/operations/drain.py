@@ -11,7 +11,7 @@ class Row(Operation):
     is_random = False
 
     def run(self, trial):
-        done = run(trial.options.crocket, "admin", "drain", trial.homes[0], "-w", "0", check=False, seconds=180, env=trial.cluster.environment)
+        done = run(trial.options.crocket, "admin", "drain", trial.homes[0], "-w", "0", "--accept-risks", check=False, seconds=180, env=trial.cluster.environment)
         assert done.returncode == 0 or "is a compaction topic" in done.stderr, done.stderr
         for case in trial.cases:  # the refusal must not hide another failure
             if case.kind not in ("compaction", "ordered", "static-topic"):  # the last two keep their routes, and are forwarded

@@ -6,7 +6,7 @@ from concurrent.futures import ThreadPoolExecutor
 from . import ON_SHARD, PEERS, SHARD, Operation, finish, scale_and_finish, shard_command
 from .add_shard import ADD
 
-REMOVE = ("removeShard", "two", "--discard-retained")
+REMOVE = ("removeShard", "two", "--discard-retained", "--accept-risks")
 HOLDING = ("long-lived", "retained", "static-topic", "dead-letter", "resent", "lane", "replay", "settings", "users", "deleted-topic", "deleted-group")
 
 

@@ -16,7 +16,7 @@ class Row(Operation):
     limit = "the topics of compaction, lite, look-up, pop in flight, a stopped group and a first group are not moved here; the tools say nothing of consumed messages once their topic has left the broker; a long-lived topic leaves only with `--discard-retained`, and the discard journal has its messages then"
 
     def command(self, trial, case):
-        return "admin", "scale", case.topic, "--brokers", "broker-b,broker-c", "-w", "0", "--finish"
+        return "admin", "scale", case.topic, "--brokers", "broker-b,broker-c", "-w", "0", "--finish", "--discard-read"
 
     def run(self, trial):
         refused = long_lived_cases(trial)
