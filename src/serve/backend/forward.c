@@ -176,9 +176,22 @@ static void finish(struct forwarded *f, enum forward_end end, const struct rem_c
     forward_free(f);
 }
 
+static bool goes_elsewhere(struct forwarded *f)
+{
+    const struct place *to = f->elsewhere && !atomic_load(&f->backend->closed) ? f->elsewhere(f) : NULL;
+    if (to == NULL)
+        return false;
+    leave_queue(f);
+    f->to = to;
+    forward_start(f, f->loop);
+    return true;
+}
+
 static void fail(struct forwarded *f, enum forward_end end, const char *why)
 {
     struct refusal no;
+    if (end == FORWARD_NOT_SENT && goes_elsewhere(f))
+        return;
     if (f->to)
         refuse(&no, REFUSED_SYSTEM_ERROR, "the broker at %.*s does not answer: %s", STR_ARG(f->to->address), why);
     else if (f->broker.len)
@@ -197,7 +210,10 @@ static void report(void *arg, const struct rem_command *response, enum rem_lost 
     if (response == NULL) {
         if (f->to && f->over == NULL)
             metadata_suspect(f->backend->metadata, f->to);
-        fail(f, lost == REM_TIMED_OUT ? FORWARD_TIMED_OUT : FORWARD_LOST, why);
+        if (lost == REM_NOT_SENT)
+            fail(f, FORWARD_NOT_SENT, why);
+        else
+            fail(f, lost == REM_TIMED_OUT ? FORWARD_TIMED_OUT : FORWARD_LOST, why);
         return;
     }
     if (response->code != RESP_SUCCESS)
@@ -553,7 +569,7 @@ static void begin(struct net_loop *loop, struct net_task *t)
     else if (!transmit(f->over ? f->over
                                : channel_to(be, &be->forwarder->channels[net_loop_id(loop)], loop, f->to, f->user),
                        f, STR_NULL, report))
-        report(f, NULL, REM_CLOSED, "cannot connect");
+        report(f, NULL, REM_NOT_SENT, "cannot connect");
 }
 
 static void has_room(struct net_room_wait *w)

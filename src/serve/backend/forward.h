@@ -38,7 +38,7 @@ bool forward_note_read(const struct rem_command *request, struct forward_note *o
 
 enum forward_end {
     FORWARD_RESPONDED,
-    FORWARD_NOT_SENT, /* the other broker is unknown or not ready, or memory has run out */
+    FORWARD_NOT_SENT, /* the other broker is unknown, unreachable or not ready, or memory has run out */
     FORWARD_LOST,     /* the connection broke: the request may have been carried out */
     FORWARD_TIMED_OUT,
     FORWARD_STOPPED, /* this server stops */
@@ -52,6 +52,9 @@ struct forward_result {
 
 struct forwarded {
     void (*done)(struct forwarded *f, const struct forward_result *r);
+    /* For a request that several brokers can serve; may be NULL. It is called if the request has certainly not left, and
+     * returns the address to try next, or NULL to let it fail. */
+    const struct place *(*elsewhere)(struct forwarded *f);
     struct rem_copy request;
     /* An address that gets the request at once, as from a client. NULL: the request is marked as forwarded, and waits in
      * order until `broker` is ready. */

@@ -81,6 +81,9 @@ bool metadata_route_may_come(struct cluster_metadata *m, struct str topic);
 /* Chooses the broker for a message, and with a key its queue there. The name is valid until metadata_free; null with *no. */
 struct str metadata_writer(struct cluster_metadata *m, struct str topic, struct str key, int32_t *queue_id,
                            struct refusal *no);
+/* Chooses a master for a message that has not reached its first one: that of the own replica group if it takes the topic,
+ * else any that has not failed lately. Returns NULL if there is none. *broker is valid until metadata_free. */
+const struct place *metadata_spare_writer(struct cluster_metadata *m, struct str topic, struct str *broker);
 /* Returns the names of the brokers that serve consumers, in the arena, with room for one more. If *n is 0, *no says why. */
 struct str *metadata_readers(struct cluster_metadata *m, struct str topic, struct arena *a, size_t *n,
                              struct refusal *no);

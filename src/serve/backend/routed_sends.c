@@ -43,6 +43,8 @@ static bool send_to(struct backend *be, struct net_loop *loop, const struct call
     refuse(&why, REFUSED_SERVICE_NOT_AVAILABLE, "broker %.*s has the queue of this message, and is not known any more",
            STR_ARG(owner.broker));
     why.holder = owner;
+    if (choice->rule == CHOOSE_ANY)
+        return send_remote_or_spare(be, loop, c, &there, &why, op, no);
     return send_remote(be, loop, c, &there, &why, op, no);
 }
 

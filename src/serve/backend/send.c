@@ -1,6 +1,8 @@
 /*
  * Sends messages, and recalls timed ones. A broker stores a message itself unless queue_owner names another one. A proxy
  * sends each message to the next of the brokers that have its topic, and those of a message group always to the same queue.
+ *
+ * A message that may be in any queue goes to another broker if it has certainly not left for the chosen one.
  */
 #include "serve/backend/backend_int.h"
 
@@ -10,6 +12,11 @@
 #include "message/resend.h"
 #include "wire/remoting/send_flags.h"
 
+enum {
+    ANYWHERE_MS = 8000, /* the other broker may wait for a new master, and then for its replicas */
+    SPARE_TRIES = 8,
+};
+
 /* A message on its way to another broker. */
 struct sending {
     struct forwarded forwarded;
@@ -17,7 +24,24 @@ struct sending {
     int32_t asked_queue;
     struct str stored_by;   /* in a proxy: name of the chosen broker */
     struct send_args *copy; /* of a message for a drained topic, which is stored here if no other broker takes it */
+    int spare_tries;
+    size_t topic_len;
+    char topic[];
 };
+
+static const struct place *to_spare_broker(struct forwarded *f)
+{
+    struct sending *s = LIST_ENTRY(f, struct sending, forwarded);
+    struct refusal no;
+    const struct place *failed = f->to ? f->to : metadata_master(f->backend->metadata, f->broker, &no);
+    if (failed)
+        place_failed(failed);
+    if (s->spare_tries++ == SPARE_TRIES)
+        return NULL;
+    if (f->timeout_ms > ANYWHERE_MS)
+        f->timeout_ms = ANYWHERE_MS;
+    return metadata_spare_writer(f->backend->metadata, str_make(s->topic, s->topic_len), &s->stored_by);
+}
 
 /* Returns whether the producer should send less. Not so after refusals by quotas: these count all forwarded requests as
  * requests of this broker. */
@@ -81,9 +105,11 @@ static struct sending *new_sending(struct backend *be, struct str broker, const 
                     .logical = be->broker && a->queue.kind != QUEUE_OF_BROKER);
     call->schema = &send_req_v2_schema;
     call->body = a->body;
-    struct sending *s = remote_new(be, sizeof *s, call, no);
+    struct sending *s = remote_new(be, sizeof *s + a->topic.len, call, no);
     if (s == NULL)
         return NULL;
+    char *topic = s->topic;
+    s->topic_len = str_put(&topic, a->topic).len;
     s->forwarded.done = sent;
     s->forwarded.send_flags = a->is_relayed_by_caller ? 0 : SEND_FAILS_AT_RISK; /* gRPC and HTTP have no statuses */
     s->op = op;
@@ -107,12 +133,9 @@ static bool keep_copy(struct sending *s, const struct send_args *a)
     return true;
 }
 
-bool send_remote(struct backend *be, struct net_loop *loop, const struct caller *c, const struct send_args *a,
-                 const struct refusal *why, struct send_op *op, struct refusal *no)
+static bool start_remote(struct sending *s, struct net_loop *loop, const struct send_args *a, const struct refusal *why,
+                         struct refusal *no)
 {
-    struct sending *s = new_sending(be, STR_NULL, c, a, op, no);
-    if (s == NULL)
-        return false;
     s->forwarded.timeout_ms = FORWARD_SEND_MS;
     s->forwarded.leaves_region = a->is_from_other_region || why->owner == OWNER_OTHER_REGION;
     if (forward_to_owner(&s->forwarded, why) && (why->owner != OWNER_ANY_OTHER || keep_copy(s, a))) {
@@ -121,6 +144,23 @@ bool send_remote(struct backend *be, struct net_loop *loop, const struct caller 
     }
     forward_free(&s->forwarded);
     return refuse(no, REFUSED_SYSTEM_BUSY, "[OVERLOAD]system busy, out of memory for a send");
+}
+
+bool send_remote(struct backend *be, struct net_loop *loop, const struct caller *c, const struct send_args *a,
+                 const struct refusal *why, struct send_op *op, struct refusal *no)
+{
+    struct sending *s = new_sending(be, STR_NULL, c, a, op, no);
+    return s && start_remote(s, loop, a, why, no);
+}
+
+bool send_remote_or_spare(struct backend *be, struct net_loop *loop, const struct caller *c, const struct send_args *a,
+                          const struct refusal *why, struct send_op *op, struct refusal *no)
+{
+    struct sending *s = new_sending(be, STR_NULL, c, a, op, no);
+    if (s == NULL)
+        return false;
+    s->forwarded.elsewhere = to_spare_broker;
+    return start_remote(s, loop, a, why, no);
 }
 
 static bool send_from_proxy(struct backend *be, struct net_loop *loop, const struct caller *c,
@@ -132,6 +172,7 @@ static bool send_from_proxy(struct backend *be, struct net_loop *loop, const str
     if (s == NULL)
         return false;
     s->stored_by = broker->name;
+    s->forwarded.elsewhere = a->queue.id < 0 ? to_spare_broker : NULL;
     if (a->sys_flag & MSG_FLAG_TRANSACTION_PREPARED)
         proxy_producers_wanted(be->producers);
     forward_start(&s->forwarded, loop);
@@ -180,10 +221,7 @@ bool backend_send(struct backend *be, struct net_loop *loop, const struct caller
 
 /* ---- clients without routes ---- */
 
-enum {
-    NEW_TOPIC_QUEUES = 4,
-    ANYWHERE_MS = 8000, /* the other broker may wait for a new master, and then for its replicas */
-};
+enum { NEW_TOPIC_QUEUES = 4 };
 
 int32_t backend_key_queue(const struct topic *t, struct str key, int32_t queues)
 {
@@ -248,6 +286,7 @@ bool backend_send_anywhere(struct backend *be, struct net_loop *loop, const stru
         return false;
     s->stored_by = broker;
     s->forwarded.to = to;
+    s->forwarded.elsewhere = key.len == 0 ? to_spare_broker : NULL;
     s->forwarded.timeout_ms = ANYWHERE_MS;
     forward_start(&s->forwarded, loop);
     return true;
