@@ -1,6 +1,7 @@
 #include "admin/cluster/moves.h"
 
 #include "admin/queues_wait.h"
+#include "base/map.h"
 #include "base/minmax.h"
 #include "base/need.h"
 #include "client/admin/scale/awaited.h"
@@ -273,12 +274,22 @@ static void wait_for_clients(struct admin *a, struct moves *m, int32_t wait_s)
     queues_wait(a, wait_s, topics, count);
 }
 
+static void give_groups(struct moves *m)
+{
+    struct map pairs = {0};
+    for (size_t i = 0; m->count > 1 && i < m->count; i++)
+        if (is_due(m, i))
+            rmq_scale_give_groups(&m->client, &m->all[i], &pairs);
+    map_free(&pairs, NULL);
+}
+
 /* Moves the queues of all topics as planned. An ordered topic can need a second round, if its producers have to change
  * to another broker twice. */
 static int change(struct admin *a, struct moves *m, int32_t wait_s, struct err *err)
 {
     for (int round = 0; round < ROUNDS && any_changes(m); round++) {
         int64_t began = clock_mono_ms();
+        give_groups(m);
         if (each_change(a, m, rmq_scale_open, err))
             return -1;
         if (wait_s) {

@@ -3,7 +3,9 @@
 
 #include "base/need.h"
 #include "client/admin/broker.h"
+#include "client/admin/copy.h"
 #include "client/admin/settings/settings.h"
+#include "client/scratch.h"
 #include "client/shared_settings.h"
 
 #include <errno.h>
@@ -128,11 +130,18 @@ static void give_item(void *arg, const struct setting_difference *d)
 /* A group with the default settings is no difference, but the shard's brokers may be forbidden to create it. */
 static void give_plain_groups(struct giving *g, const struct rmq_settings *from, const struct rmq_settings *to)
 {
-    for (struct map_slot *one = NULL; g->rc == 0 && (one = map_next(&from->items[SETTING_GROUPS], one));) {
+    const struct map *all = &from->items[SETTING_GROUPS];
+    struct group_config *lacking = need(arena_calloc(&g->client->arena, (all->count + 1) * sizeof *lacking));
+    size_t n = 0;
+    for (struct map_slot *one = NULL; g->rc == 0 && (one = map_next(all, one));) {
         const struct setting_item *item = one->value;
-        if (item->fields.pair_count == 0 && map_get(&to->items[SETTING_GROUPS], item->name) == NULL)
-            g->rc = setting_kinds[SETTING_GROUPS].write(g->client, to->address, item, NULL, g->err);
+        if (item->fields.pair_count || map_get(&to->items[SETTING_GROUPS], item->name))
+            continue;
+        lacking[n] = *(const struct group_config *)item->whole;
+        g->rc = rmq_group_as_copy(g->client, &lacking[n++], NULL, g->err);
     }
+    if (g->rc == 0 && n)
+        g->rc = rmq_copy_groups(g->client, to->address, lacking, n, g->err);
 }
 
 static void give_to_master(struct giving *g, struct rmq_settings *from, const char *address)
@@ -155,11 +164,13 @@ int shard_give_tables(struct shard_change *s, const char *model, struct err *err
     enum { ROUNDS = 3 };
     struct giving g = {&s->a->client, err, .changes = 1};
     for (int round = 0; g.rc == 0 && g.changes && round < ROUNDS; round++) {
+        const struct arena kept = rmq_scratch_begin(g.client);
         struct rmq_settings from = {model};
         g.changes = 0;
         for (size_t i = 0; g.rc == 0 && i < s->count; i++)
             give_to_master(&g, &from, shard_text(s, s->groups[i].master_address));
         rmq_settings_free(&from);
+        rmq_scratch_end(g.client, &kept);
     }
     return g.rc;
 }

@@ -8,6 +8,7 @@
 #include "base/need.h"
 #include "client/admin/topic.h"
 #include "client/message/pull.h"
+#include "client/scratch.h"
 
 #include <stdlib.h>
 
@@ -124,6 +125,23 @@ static size_t count_busiest(struct shard_topic *all, size_t n)
     return count;
 }
 
+/* Copies what is needed later out of the responses, which are far larger. */
+static void keep(struct arena *a, struct shard_topic *t)
+{
+    struct rmq_broker *carriers = need(arena_calloc(a, (t->carriers.count + 1) * sizeof *carriers));
+    struct rmq_queue_range *queues = need(arena_calloc(a, (t->stats.count + 1) * sizeof *queues));
+    for (size_t i = 0; i < t->carriers.count; i++)
+        carriers[i] = (struct rmq_broker){need(arena_strz(a, str_from(t->carriers.items[i].address))),
+                                          need_str(arena_str(a, t->carriers.items[i].name))};
+    for (size_t i = 0; i < t->stats.count; i++) {
+        queues[i] = t->stats.queues[i];
+        queues[i].queue.topic = t->topic;
+        queues[i].queue.broker_name = need_str(arena_str(a, queues[i].queue.broker_name));
+    }
+    t->carriers.items = carriers;
+    t->stats.queues = queues;
+}
+
 static int find_candidates(struct shard_change *s, const struct rmq_shards *all, struct shard_topic **out,
                            size_t *count, struct err *err)
 {
@@ -137,13 +155,14 @@ static int find_candidates(struct shard_change *s, const struct rmq_shards *all,
     *out = need(arena_calloc(&c->arena, (n + 1) * sizeof **out));
     *count = 0;
     for (size_t i = 0; i < n; i++) {
+        struct arena kept = rmq_scratch_begin(c);
         struct rmq_scale t;
-        const int found = look(c, topics[i], &t, err);
-        if (found < 0)
-            return -1;
-        if (found > 0 || !can_widen(&t) || (shards <= SHARDS_OF_NEW_TOPIC && !uses_all_others(&t, all, s->entry.name)))
-            continue;
-        if (describe(c, &t, &(*out)[(*count)++], err))
+        int rc = look(c, topics[i], &t, err);
+        if (rc == 0 && can_widen(&t) && (shards > SHARDS_OF_NEW_TOPIC || uses_all_others(&t, all, s->entry.name)) &&
+            (rc = describe(c, &t, &(*out)[*count], err)) == 0)
+            keep(&kept, &(*out)[(*count)++]);
+        rmq_scratch_end(c, &kept);
+        if (rc < 0)
             return -1;
     }
     if (shards > SHARDS_OF_NEW_TOPIC)

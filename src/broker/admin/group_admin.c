@@ -12,6 +12,7 @@
 #include "broker/counts/stats.h"
 #include "broker/discard/discard_consumers.h"
 #include "broker/group/group_decisions.h"
+#include "broker/group/group_selection.h"
 #include "broker/group/request_mode.h"
 #include "broker/group/retry_bounds.h"
 #include "broker/group/subscription_group.h"
@@ -259,6 +260,14 @@ bool groups_list(struct broker *b, const struct caller *c, struct arena *a, stru
     if (!caller_may(c, MAY_LIST, RESOURCE_GROUP, STR_NULL, no))
         return false;
     return group_snapshot(b->groups, a, out) || refuse(no, REFUSED_SYSTEM_ERROR, "out of memory for the groups");
+}
+
+bool groups_list_some(struct broker *b, const struct caller *c, const struct group_selection *s, struct arena *a,
+                      struct group_config_wrapper *out, struct refusal *no)
+{
+    if (!caller_may(c, MAY_LIST, RESOURCE_GROUP, STR_NULL, no))
+        return false;
+    return group_select(b->groups, s, a, out) || refuse(no, REFUSED_SYSTEM_ERROR, "out of memory for the groups");
 }
 
 bool group_topics(struct broker *b, const struct caller *c, struct str group, struct arena *a, struct str **topics,

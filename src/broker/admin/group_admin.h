@@ -32,6 +32,10 @@ bool group_config_get(struct broker *b, const struct caller *c, struct str name,
 bool groups_list(struct broker *b, const struct caller *c, struct arena *a, struct group_config_wrapper *out,
                  struct refusal *no);
 
+struct group_selection;
+bool groups_list_some(struct broker *b, const struct caller *c, const struct group_selection *s, struct arena *a,
+                      struct group_config_wrapper *out, struct refusal *no);
+
 /* Lists the topics for which the group has offsets, in the arena. */
 bool group_topics(struct broker *b, const struct caller *c, struct str group, struct arena *a, struct str **topics,
                   size_t *n, struct refusal *no);

@@ -23,6 +23,10 @@ int rmq_group_config(struct rmq_client *c, const char *address, struct str group
 
 /* Returns the configurations of all groups of a broker. */
 int rmq_group_configs(struct rmq_client *c, const char *address, struct group_config_wrapper *out, struct err *err);
+/* selection: {"topic":TOPIC,"groups":[NAME]} asks for these groups and the topic's pauses; null for all. Java's and older
+ * brokers return all in any case. */
+int rmq_some_group_configs(struct rmq_client *c, const char *address, struct str selection,
+                           struct group_config_wrapper *out, struct err *err);
 /* Sets *out to NULL if the broker lacks the group, or on a failure. Never creates it. */
 int rmq_find_group(struct rmq_client *c, const char *address, struct str group, const struct group_config **out,
                    struct err *err);

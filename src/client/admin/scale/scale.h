@@ -27,8 +27,9 @@ struct rmq_carrier {
     struct str name, cluster;
     const char *address; /* address of the master; NULL if there is none at the moment */
     bool has_topic;
-    bool away;      /* the broker has the topic, but its master does not run */
-    bool is_unsure; /* a missing broker may know further groups, which have consumed nothing here */
+    bool has_groups; /* rmq_scale_give_groups has copied them */
+    bool away;       /* the broker has the topic, but its master does not run */
+    bool is_unsure;  /* a missing broker may know further groups, which have consumed nothing here */
     struct topic_config config;
     int32_t queues, next; /* queues for new messages: at present, and according to the plan */
     int64_t stored;       /* number of stored messages */
@@ -102,6 +103,10 @@ int rmq_scale_revive(struct rmq_client *c, const struct rmq_scale *plans, size_t
 /* Fails if the plan takes a compaction topic from a broker. Its keys are kept for good, not until they are consumed, so
  * they would go with it. */
 int rmq_scale_check(const struct rmq_scale *s, struct err *err);
+/* Before many topics are opened: copies the groups once to each broker that gets the topic, which rmq_scale_open would do
+ * for every topic. pairs: what is copied already; it begins empty, and its values need not be freed. */
+struct map;
+void rmq_scale_give_groups(struct rmq_client *c, struct rmq_scale *s, struct map *pairs);
 int rmq_scale_open(struct rmq_client *c, struct rmq_scale *s, struct err *err);
 int rmq_scale_switch(struct rmq_client *c, struct rmq_scale *s, struct err *err);
 

@@ -37,6 +37,7 @@ struct rmq_settings {
     bool known[SETTING_KINDS];
     struct map items[SETTING_KINDS]; /* struct setting_item by name */
     struct arena arena;
+    struct str selection; /* lets the server leave out groups, pauses and modes (rmq_some_group_configs); null: none */
 };
 
 struct setting_kind_info {

@@ -12,6 +12,11 @@ extern const enum copy_time copy_time_of[SETTING_KINDS];
 /* Gives the broker `to` what it lacks, and keeps what operators have chosen there. Can be repeated. */
 int rmq_copy_with_topic(struct rmq_client *c, const char *from, const char *to, struct str topic, enum copy_time time,
                         struct err *err);
+/* The same in two parts, for many topics: all groups once for each pair of brokers, and then for each topic only its readers,
+ * pauses and modes. */
+int rmq_copy_all_groups(struct rmq_client *c, const char *from, const char *to, struct err *err);
+int rmq_copy_for_topic(struct rmq_client *c, const char *from, const char *to, struct str topic, enum copy_time time,
+                       struct err *err);
 /* Returns the request that gives a broker this group; NULL if it needs none, or out of memory (see the client's arena).
  * now: the group there, or NULL. is_reader: it reads a topic that comes there, so a pause and the like come, too. */
 struct group_config *rmq_group_to_copy(struct rmq_client *c, const struct group_config *g,

@@ -1,11 +1,14 @@
 /* Administration of subscription groups. */
 #include "broker/admin/group_admin.h"
+#include "broker/group/group_selection.h"
 #include "broker/group/subscription_group.h"
 #include "broker/loop/consume_rate.h"
 #include "model/json_fields.h"
 #include "serve/remoting/broker_face_int.h"
 #include "serve/remoting/change_note.h"
 #include "wire/remoting/headers/headers_admin.h"
+
+#include <stdlib.h>
 
 /* Reads a subscription group. If the JSON value is not an object, the group has no name, and the service refuses it.
  * Returns false with the refusal if memory runs out. */
@@ -89,13 +92,32 @@ static bool delete_from_topic(struct rem_request *rq, const void *header, struct
     return group_leave_topic(face_of(rq)->broker, CALLER(rq), h->group, h->topic, no);
 }
 
+/* Crocket's tools can ask for a part, with the body {"topic":TOPIC,"groups":[NAME]}. */
+static bool list_groups(struct rem_request *rq, struct group_config_wrapper *out, struct refusal *no)
+{
+    const struct json *body = rq->cmd->body.len ? json_parse_request(rq->arena, rq->cmd->body, NULL) : NULL;
+    struct group_selection s = {json_str(body, "topic")};
+    if (s.topic.len == 0)
+        return groups_list(face_of(rq)->broker, CALLER(rq), rq->arena, out, no);
+    if (!body_read_texts(rq->arena, json_get(body, "groups"), &s.names, &s.count))
+        return refuse(no, REFUSED_SYSTEM_ERROR, "out of memory for the group list");
+    /* A name that is given many times must not multiply the response. */
+    qsort(s.names, s.count, sizeof *s.names, str_order);
+    size_t distinct = 0;
+    for (size_t i = 0; i < s.count; i++)
+        if (s.names[i].len && (distinct == 0 || !str_eq(s.names[distinct - 1], s.names[i])))
+            s.names[distinct++] = s.names[i];
+    s.count = distinct;
+    return groups_list_some(face_of(rq)->broker, CALLER(rq), &s, rq->arena, out, no);
+}
+
 static void all_group_config(struct rem_request *rq, const void *header)
 {
     const struct all_group_config_req *h = header;
     struct group_config_wrapper t;
     struct refusal no;
     struct buf body = {0};
-    if (face_refused(rq, groups_list(face_of(rq)->broker, CALLER(rq), rq->arena, &t, &no), &no))
+    if (face_refused(rq, list_groups(rq, &t, &no), &no))
         return;
     size_t total = t.group_count, from;
     t.group_count = face_page(rq, &(struct face_page){h->seq, h->max, h->data_version}, &t.data_version, total, &from);

@@ -55,7 +55,14 @@ static bool handle_all(struct rem_request *rq, const void *header, struct jw *w,
     size_t n;
     if (!request_mode_all(face_of(rq)->broker, CALLER(rq), rq->arena, &all, &n, no))
         return false;
-    request_modes_write(w, all, n);
+    /* Crocket's tools can ask for those of one topic, with the body {"topic":TOPIC}. */
+    const struct str topic =
+        json_str(rq->cmd->body.len ? json_parse_request(rq->arena, rq->cmd->body, NULL) : NULL, "topic");
+    size_t chosen = 0;
+    for (size_t i = 0; i < n; i++)
+        if (topic.len == 0 || str_eq(all[i].topic, topic))
+            all[chosen++] = all[i];
+    request_modes_write(w, all, chosen);
     return true;
 }
 
