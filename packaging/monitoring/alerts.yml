@@ -1,5 +1,5 @@
 # Alerts for Prometheus on the metrics of brokers (Crocket's and those of RocketMQ 5.x). Add it to rule_files.
-# Replicas report what consumers have left, too: the most of a group's brokers counts, and not their sum.
+# Replicas report what consumers have left, too: the most of a group's brokers counts, and not their sum. Only crocket_group_lag can be summed.
 groups:
   - name: rocketmq
     rules:
@@ -10,6 +10,14 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} does not respond"
           description: "The broker is down, or its metrics port cannot be reached. On its machine: crocket doctor"
+      # The label "shard" comes from /targets.
+      - alert: RocketMQShardDown
+        expr: max by (job, shard) (up{job=~".*rocketmq.*", shard!=""}) == 0
+        for: 30s
+        labels: { severity: critical }
+        annotations:
+          summary: "No broker of the shard {{ $labels.shard }} responds"
+          description: "Its messages wait, and sends to its ordered queues fail. Start its machines; crocket doctor says more"
       - alert: RocketMQConsumersBehind
         expr: max by (cluster, consumer_group, topic) (rocketmq_consumer_lag_latency_milliseconds{is_system="false"}) > 300000
         for: 5m

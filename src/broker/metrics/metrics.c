@@ -73,6 +73,7 @@ void broker_metrics(struct broker *b, size_t part, const struct metrics_reading 
         {metrics_lag, 3, .of_group = true},
         {metrics_lag, 4, .of_group = true},
         {metrics_lag, 5, .of_group = true},
+        {metrics_group_lag, .of_group = true},
         {metrics_stored, .of_group = true},
         {metrics_overdue, .of_group = true},
         {metrics_pending, .of_group = true},

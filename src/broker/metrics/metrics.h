@@ -65,7 +65,7 @@ struct metrics_reading {
 
 /* Write one part of the metrics, so that those of several brokers can be put together without having all of them in
  * memory. exporter_metrics has the names of the separate program apache/rocketmq-exporter, for dashboards made for it. */
-enum { BROKER_METRICS = 22, EXPORTER_METRICS = 5 }; /* numbers of parts */
+enum { BROKER_METRICS = 23, EXPORTER_METRICS = 5 }; /* numbers of parts */
 void broker_metrics(struct broker *b, size_t part, const struct metrics_reading *r, const struct metric_sink *to);
 void exporter_metrics(struct broker *b, size_t part, const struct metrics_reading *r, const struct metric_sink *to);
 /* Converts a histogram from the unit in which it was counted, such as ms, to that of the metric; `unit`: ratio of the

@@ -64,14 +64,15 @@ void metrics_overdue(struct metrics *m);  /* what groups hold beyond fileReserve
 void metrics_outgoing(struct metrics *m); /* messages delivered */
 void metrics_clients(struct metrics *m);  /* connected clients */
 enum { METRICS_LAG_PARTS = 6 };
-void metrics_lag(struct metrics *m);      /* lag of consumer groups; `which`: below METRICS_LAG_PARTS */
-void metrics_store(struct metrics *m);    /* disk and log */
-void metrics_loops(struct metrics *m);    /* event loops */
-void metrics_tier(struct metrics *m);     /* tiered storage */
-void metrics_discards(struct metrics *m); /* sums of the discard journal */
-void metrics_mirror(struct metrics *m);   /* copies of another region's topics */
-void metrics_troubles(struct metrics *m); /* the broker's own troubles */
-void metrics_counted(struct metrics *m);  /* counters of counts/counts.h */
+void metrics_lag(struct metrics *m);       /* lag of consumer groups; `which`: below METRICS_LAG_PARTS */
+void metrics_group_lag(struct metrics *m); /* lag that can be summed over all brokers */
+void metrics_store(struct metrics *m);     /* disk and log */
+void metrics_loops(struct metrics *m);     /* event loops */
+void metrics_tier(struct metrics *m);      /* tiered storage */
+void metrics_discards(struct metrics *m);  /* sums of the discard journal */
+void metrics_mirror(struct metrics *m);    /* copies of another region's topics */
+void metrics_troubles(struct metrics *m);  /* the broker's own troubles */
+void metrics_counted(struct metrics *m);   /* counters of counts/counts.h */
 /* messages that wait for their delivery time, the decision of a transaction, or an acknowledgement */
 void metrics_pending(struct metrics *m);
 

@@ -1,4 +1,5 @@
 /* Metrics of consumer lag. */
+#include "base/minmax.h"
 #include "broker/admin/unread_queues.h"
 #include "broker/metrics/lags.h"
 #include "broker/metrics/metrics_int.h"
@@ -56,6 +57,43 @@ static void put_lags(const struct metrics *m, const struct lag_report *r, size_t
         metric_put(m, value, {"consumer_group", l->group}, {"is_retry", metric_truth(topic_is_retry(l->topic))},
                    {"is_system", metric_truth(topic_is_system(m->b->topics, l->topic))}, {"topic", l->topic});
     }
+}
+
+static void count_messages(void *sum, struct cq *q)
+{
+    *(int64_t *)sum += max_i64(cq_max(q) - max_i64(cq_min(q), cq_floor(q)), 0);
+}
+
+/* No broker knows which topic a group will read, or whether it has run elsewhere. So for a group that has never run, a query
+ * takes this value of its topic. */
+static void put_first_lags(struct metrics *m)
+{
+    struct str *names;
+    size_t n;
+    topic_names(m->b->topics, &m->arena, &names, &n);
+    metric_begin(m, "crocket_new_group_lag", METRIC_GAUGE,
+                 "Messages of the topic, which a group that has never run gets at most; only masters report them");
+    for (size_t i = 0; i < n; i++) {
+        int64_t messages = 0;
+        if (topic_is_derived(names[i]) || topic_is_system(m->b->topics, names[i]))
+            continue;
+        store_each_queue_of(m->b->store, names[i], count_messages, &messages);
+        metric_put(m, messages, {"topic", names[i]});
+    }
+}
+
+void metrics_group_lag(struct metrics *m)
+{
+    const struct lag_report *r = broker_is_master(m->b) ? lags_take(m->b, true, m->since_ns, NULL) : NULL;
+    if (r == NULL)
+        return;
+    metric_begin(m, "crocket_group_lag", METRIC_GAUGE,
+                 "Messages that the group has not consumed yet; only masters report them");
+    for (const struct lag *l = r->all; r->n && l < r->all + r->n; l++)
+        if (!topic_is_system(m->b->topics, l->topic))
+            metric_put(m, l->wanted.messages, {"consumer_group", l->group}, {"topic", l->topic});
+    lags_release(r);
+    put_first_lags(m);
 }
 
 void metrics_lag(struct metrics *m)

@@ -13,6 +13,7 @@
 
 struct metrics_port {
     struct metrics_page page;
+    const struct broker_conf *conf;
     bool open; /* anyone may see everything */
     struct trusted trusted, allowed;
     struct http_server *server;
@@ -52,14 +53,18 @@ static void answer(void *port, const struct http_request *r, struct http_answer 
     const struct metrics_port *p = port;
     struct metrics_reader reader = {.from = &r->from};
     struct buf text = {0};
-    if (needs_no_user(p, r) || read_user(r, &text, &reader))
-        metrics_answer(&p->page, &reader, out);
-    else
+    if (!needs_no_user(p, r) && !read_user(r, &text, &reader))
         http_refuse(out, 503, "out of memory");
+    else if (str_eqz(r->path, "/metrics"))
+        metrics_answer(&p->page, &reader, out);
+    else if (metrics_source_is_role(p->page.sources[0]))
+        http_refuse(out, 404, "this process has no broker: ask the metrics port of a broker");
+    else
+        metrics_targets_answer(p->page.sources[0], p->conf, &reader, out);
     buf_free(&text);
 }
 
-static const struct http_row rows[] = {{.path = "/metrics", .fn = answer}};
+static const struct http_row rows[] = {{.path = "/metrics", .fn = answer}, {.path = "/targets", .fn = answer}};
 
 static int read_readers(struct metrics_port *p, const struct broker_conf *conf, struct err *err)
 {
@@ -87,6 +92,7 @@ int metrics_port_open(struct metrics_port **out, const struct broker_conf *conf,
     struct metrics_port *p = calloc(1, sizeof *p);
     if (p == NULL)
         return err_set(err, ENOMEM, "out of memory for the metrics port");
+    p->conf = conf;
     p->page = (struct metrics_page){{source}, 1};
     if (read_readers(p, conf, err) == 0)
         p->server = http_server_new(

@@ -313,6 +313,11 @@ void metrics_source_open_role(struct metrics_source *s, const struct broker_conf
     s->arg = arg;
 }
 
+bool metrics_source_is_role(const struct metrics_source *s)
+{
+    return s->read != NULL;
+}
+
 void metrics_source_close(struct metrics_source *s)
 {
     atomic_store(&s->closing, true);

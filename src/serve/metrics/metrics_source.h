@@ -26,6 +26,8 @@ void metrics_source_close(struct metrics_source *s);
 void metrics_source_open_role(struct metrics_source *s, const struct broker_conf *conf, const char *node_type,
                               void (*read)(void *arg, const struct metric_sink *to), void *arg);
 
+bool metrics_source_is_role(const struct metrics_source *s); /* whether that function is set */
+
 /* Keeps the broker open until metrics_source_release. Returns false if none is open: there is nothing to release then. */
 bool metrics_source_hold(struct metrics_source *s);
 void metrics_source_release(struct metrics_source *s);
@@ -66,6 +68,10 @@ struct metrics_reader {
 /* Handles GET /metrics. A user gets the series of the topics and groups that it has Get for, and the others with
  * Cluster=Get; status 401 if no broker knows its name and secret. */
 void metrics_answer(const struct metrics_page *page, const struct metrics_reader *reader, struct http_answer *out);
+
+/* Handles GET /targets at a broker. A user needs Cluster=Get. */
+void metrics_targets_answer(struct metrics_source *source, const struct broker_conf *conf,
+                            const struct metrics_reader *reader, struct http_answer *out);
 
 /*
  * Opens the port for Prometheus (metricsExporterType=PROM). With users, only the own machine,

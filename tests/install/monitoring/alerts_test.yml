@@ -171,3 +171,28 @@ tests:
         exp_alerts:
           - exp_labels: { cluster: c, node_id: x, instance: "a:5557", trouble: disk-slow, severity: warning }
             exp_annotations: { summary: "230 ms", description: "do" }
+  - name: a shard is down only if none of its brokers responds
+    interval: 1m
+    input_series:
+      - { series: 'up{job="rocketmq", instance="a:5557", shard="first"}', values: "0x3" }
+      - { series: 'up{job="rocketmq", instance="b:5557", shard="first"}', values: "1x3" }
+      - { series: 'up{job="rocketmq", instance="c:5557", shard="two"}', values: "0x3" }
+      - { series: 'up{job="rocketmq", instance="d:5557", shard="two"}', values: "0x3" }
+    promql_expr_test:
+      - expr: count by (shard) (ALERTS{alertname="RocketMQShardDown", alertstate="firing"})
+        eval_time: 2m
+        exp_samples: [{ labels: '{shard="two"}', value: 1 }]
+  - name: the manual's query for the lag, before and after a group's first run
+    interval: 1m
+    input_series:
+      - { series: 'crocket_new_group_lag{node_id="a", topic="images"}', values: "5x3" }
+      - { series: 'crocket_new_group_lag{node_id="b", topic="images"}', values: "7x3" }
+      - { series: 'crocket_group_lag{node_id="a", consumer_group="resize", topic="images"}', values: "_ _ 1 1" }
+      - { series: 'crocket_group_lag{node_id="b", consumer_group="resize", topic="images"}', values: "_ _ 2 2" }
+    promql_expr_test:
+      - expr: sum(crocket_group_lag{consumer_group="resize"}) or sum(crocket_new_group_lag{topic="images"})
+        eval_time: 1m
+        exp_samples: [{ labels: "{}", value: 12 }]
+      - expr: sum(crocket_group_lag{consumer_group="resize"}) or sum(crocket_new_group_lag{topic="images"})
+        eval_time: 3m
+        exp_samples: [{ labels: "{}", value: 3 }]
