@@ -18,10 +18,23 @@ const char *shard_text(const struct shard_change *s, struct str text)
     return need(arena_strz(&s->a->client.arena, text));
 }
 
+/* addShard undoes a removal by the shard's entry, also while that removal still runs. */
+static int check_not_taken_back(struct shard_change *s, struct err *err)
+{
+    struct rmq_shards all;
+    if (s->entry.state < SHARD_LEAVING || rmq_shards(&s->a->client, &all, IGNORED))
+        return 0;
+    const struct shard_entry *now = rmq_shard(&all, s->entry.name);
+    if (now == NULL || now->state != SHARD_ACTIVE)
+        return 0;
+    return err_set(err, EINVAL, "addShard has taken shard %.*s back meanwhile, so its removal ends: keep its machines",
+                   STR_ARG(s->entry.name));
+}
+
 int shard_await(struct shard_change *s, int (*step)(struct shard_change *s, struct err *err), struct err *err)
 {
     int32_t seconds = TIMEOUT_S;
-    if (admin_i32(s->a, "timeout", 1, 86400, &seconds, err))
+    if (admin_i32(s->a, "timeout", 1, 86400, &seconds, err) || check_not_taken_back(s, err))
         return -1;
     const int64_t until_ms = clock_mono_ms() + seconds * INT64_C(1000);
     for (int tries = 1; step(s, err); tries++) {
@@ -72,6 +85,8 @@ int shard_find_masters(struct shard_change *s, struct err *err)
 
 int shard_set_state(struct shard_change *s, enum shard_state state, struct err *err)
 {
+    if (check_not_taken_back(s, err))
+        return -1;
     s->entry.state = state;
     s->entry.controllers = state == SHARD_CLOSED ? s->controllers : STR_NULL;
     return rmq_set_shard(&s->a->client, &s->entry, err);

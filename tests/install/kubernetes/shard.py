@@ -20,8 +20,8 @@ def uninstall(release=TWO, options=""):
     return shell(f"helm uninstall {release} -n shop {options}", check=False)
 
 
-def job_log(release=TWO):
-    return kubectl(f"logs job/{release}-shard", check=False)
+def job_log(release=TWO, job="shard"):
+    return kubectl(f"logs job/{release}-{job}", check=False)
 
 
 def machines_of(release):

@@ -43,6 +43,8 @@ def check_shard():
     kinds = sorted(re.findall(r"^kind: (\w+)", manifests, re.M))
     wanted = ["ConfigMap", "Job", "Job", "PodDisruptionBudget", "Service", "StatefulSet"]
     check("a shard has no proxy, no service for clients and no file to apply", kinds == wanted, why_not=str(kinds))
+    jobs = re.findall(r"^kind: Job\nmetadata:\n  name: (.*)", manifests, re.M)
+    check("its Jobs have different names, as Argo CD and Flux demand", len(set(jobs)) == 2, why_not=str(jobs))
     for options, count in ("machines=3", 3), ("machines=5", 5), ("machines=3,shard.firstMachines=5", 5), ("machines=5,shard.firstMachines=3", 3):
         joined = re.findall(r'--join, "(.*)"', render(f"{SHARD},users.secret=users,{options}").stdout)
         hosts = ",".join(f"main-{number}.main.$(NAMESPACE).svc.cluster.local:9876" for number in range(count))

@@ -32,14 +32,14 @@ def restore_first_machines():
     execute("crocket admin deleteKvConfig -s CROCKET_SHARDS -k two")
     kubectl("scale statefulset rocketmq --replicas 0")
     await_machines("rocketmq", 0)
-    fails("an uninstall fails while the first machines are down", uninstall(), f"{TWO}-shard")
-    works("the log says so", job_log(), "it is unknown whether")
+    fails("an uninstall fails while the first machines are down", uninstall(), f"{TWO}-remove")
+    works("the log says so", job_log(job="remove"), "it is unknown whether")
 
     kubectl("scale statefulset rocketmq --replicas 5")
     await_machines("rocketmq", 5)
     until(lambda: execute("crocket health --namesrv", f"{TWO}-0", check=False).returncode == 0, 90, "DNS has all machines", 2)
-    fails("and if they have forgotten a shard that has messages", uninstall(), f"{TWO}-shard")
-    works("the log says what to do", job_log(), "addShard --replace")
+    fails("and if they have forgotten a shard that has messages", uninstall(), f"{TWO}-remove")
+    works("the log says what to do", job_log(job="remove"), "addShard --replace")
     check("the shard's pods have run throughout", running(TWO) == before and len(before) == 3)
     execute(f"crocket admin addShard --replace -m {TWO}-0.{TWO}.shop.svc.cluster.local:9876")
 
