@@ -24,7 +24,8 @@ struct shard_change {
 #define OPT_SHARD_TIMEOUT NULL, "timeout", "SECONDS", false, "seconds to wait for the shard's machines (default 120)"
 
 const char *shard_text(const struct shard_change *s, struct str text);
-/* Repeats a step until it succeeds, for --timeout seconds at most. EINVAL and a refused login end the wait at once. */
+/* Repeats a step until it succeeds, for --timeout seconds at most. EINVAL and a refused login end the wait at once.
+ * During a removal, this and shard_set_state fail if addShard has made the shard active again. */
 int shard_await(struct shard_change *s, int (*step)(struct shard_change *s, struct err *err), struct err *err);
 int shard_find_masters(struct shard_change *s, struct err *err);
 int shard_set_state(struct shard_change *s, enum shard_state state, struct err *err);
@@ -39,6 +40,11 @@ int shard_count_topics(struct shard_change *s, size_t *count, struct str *first,
 
 /* Gives a new shard its part of the topics. */
 int shard_take_topics(struct shard_change *s, const struct rmq_shards *all, struct err *err);
+
+/* ---- shard_restored.c ---- */
+
+/* Gives a restored shard the changes of topics that the cluster has made since the backup. Can be repeated. */
+int shard_catch_up(struct shard_change *s, struct err *err);
 
 /* ---- shard_risks.c ---- */
 

@@ -2,7 +2,7 @@
  * addShard lets a further list of --peers into the cluster (docs/adr/0034):
  *
  *   1. Check that the shard fits. Nothing has changed if this fails, and --dry-run ends here.
- *   2. Give it the cluster's keys, users and groups.
+ *   2. Give it the cluster's keys, users and groups, and a restored shard the changes of topics that it has missed.
  *   3. Write its entry. Only now do name servers accept its brokers, so that clients see them.
  *   4. Give it a part of the topics, as `scale` does.
  *
@@ -259,6 +259,10 @@ static int admit(struct addition *n, struct err *err)
                                STR_ARG(s->entry.name), STR_ARG(s->brokers));
     if (!is_admitted && shard_await(s, give_all, err))
         return -1;
+    /* The former machines may come back, and must not take messages then. */
+    if (known && known->id != s->id &&
+        (shard_await(s, shard_catch_up, err) || rmq_set_shard_removed(&s->a->client, known, true, err)))
+        return -1;
     /* Commands reach the shard once it is listed, but may have changed the cluster since the first copy. */
     if (shard_set_state(s, SHARD_ACTIVE, err) || shard_await(s, is_listed, err) || shard_await(s, give_all, err))
         return -1;
@@ -282,7 +286,7 @@ static int add_shard(struct admin *a, struct err *err)
         return -1;
     if (shard_await(&n.shard, find_new, err) || admit(&n, err))
         return explain_refusal(err);
-    if (args_has(&a->args, "no-topics") || args_has(&a->args, "replace"))
+    if (args_has(&a->args, "no-topics"))
         return 0;
     return shard_take_topics(&n.shard, &n.all, err);
 }

@@ -339,7 +339,8 @@ static int give_up(struct shard_change *s, struct err *err)
         return -1;
     if (args_has(&s->a->args, "dry-run"))
         return output_progress(&s->a->out, "all messages of shard %.*s would be given up", STR_ARG(s->entry.name));
-    if (shard_set_state(s, SHARD_CLOSED, err)) /* so that its machines cannot come back halfway */
+    /* First, so that its machines cannot come back halfway. */
+    if (shard_set_state(s, SHARD_CLOSED, err) || rmq_set_shard_removed(c, &s->entry, true, err))
         return -1;
     for (size_t i = 0; i < masters.count; i++) /* each of them may leave one day */
         if (rmq_give_up_shard(c, masters.items[i].address, &s->entry, err))

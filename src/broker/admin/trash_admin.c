@@ -19,6 +19,7 @@
 #include "message/first_time.h"
 #include "message/multi_dispatch.h"
 #include "model/mirrored.h"
+#include "model/queue_places.h"
 #include "store/floor.h"
 #include "store/undelete.h"
 #include "tier/retained.h"
@@ -94,6 +95,17 @@ static bool has_config(struct broker *b, const struct trash_item *item)
     return has;
 }
 
+/* A move leaves an item too. Returns false in doubt. */
+static bool was_deleted_by_user(struct broker *b, const struct trash_item *item)
+{
+    struct arena a = {0};
+    struct topic_config config;
+    bool was = item->label.kind == TRASH_TOPIC && undeletes_config(b, item, &a, &config) &&
+               topic_attribute_get(&config, STR_LIT(LEAVING_SINCE)).len == 0;
+    arena_free(&a);
+    return was;
+}
+
 bool trash_show(struct broker *b, const struct caller *c, struct str id, struct str topic, struct jw *w,
                 struct refusal *no)
 {
@@ -115,7 +127,8 @@ bool trash_show(struct broker *b, const struct caller *c, struct str id, struct 
         jw_object(w, JW("id", i->id), JW("kind", trash_kind_name(i->label.kind)), JW("topic", i->label.topic),
                   JW("logOffset", i->label.log_offset), JW("time", i->label.time_ms),
                   JW("until", i->label.time_ms + t.grace_ms), JW("bytes", trash_bytes(&t, i->id)),
-                  JW("obstacle", obstacle_of(b, i)), JW_BOOL("configured", has_config(b, i)));
+                  JW("obstacle", obstacle_of(b, i)), JW_BOOL("configured", has_config(b, i)),
+                  JW_BOOL("deletedByUser", was_deleted_by_user(b, i)));
     jw_end_array(w);
     if (b->tier)
         tier_stats(b->tier, &tiered);

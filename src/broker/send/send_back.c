@@ -14,6 +14,7 @@
 #include "broker/send/send_back.h"
 
 #include "broker/access/named_record.h"
+#include "broker/access/removed_shard.h"
 #include "broker/broker_int.h"
 #include "broker/counts/stats.h"
 #include "broker/discard/discard.h"
@@ -291,7 +292,7 @@ bool send_dead_letter(struct broker *b, struct str group, const struct msg *m, s
 
 bool send_back(struct broker *b, const struct caller *c, const struct send_back_args *a, struct refusal *no)
 {
-    if (!caller_may(c, MAY_SUB, RESOURCE_GROUP, a->group, no))
+    if (!caller_may(c, MAY_SUB, RESOURCE_GROUP, a->group, no) || !removed_shard_check(b, no))
         return false;
     struct group *g = group_find(b->groups, a->group);
     if (g == NULL)

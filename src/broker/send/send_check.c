@@ -2,6 +2,7 @@
 #include "broker/send/send_int.h"
 
 #include "base/utf8.h"
+#include "broker/access/removed_shard.h"
 #include "broker/client/lock_manager.h"
 #include "broker/group/subscription_group.h"
 #include "message/multi_dispatch.h"
@@ -12,6 +13,8 @@ enum { CLIENT_SENDS_MAX_RECONSUME = 121 };
 
 bool send_check_broker(const struct broker *b, const struct topic *t, struct refusal *no)
 {
+    if (__builtin_expect(atomic_load_explicit(&b->is_removed, memory_order_relaxed), 0))
+        return removed_shard_check(b, no);
     if (b->conf->startAcceptSendRequestTimeStamp > 0 && clock_wall_ms() < b->conf->startAcceptSendRequestTimeStamp)
         return refuse(no, REFUSED_SYSTEM_ERROR, "broker unable to service, until %lld",
                       (long long)b->conf->startAcceptSendRequestTimeStamp);

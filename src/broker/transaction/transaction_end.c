@@ -7,6 +7,7 @@
 #include "base/list.h"
 #include "base/log.h"
 #include "broker/access/named_record.h"
+#include "broker/access/removed_shard.h"
 #include "broker/counts/counts.h"
 #include "broker/counts/stats.h"
 #include "broker/ha/replicas.h"
@@ -321,6 +322,8 @@ bool transaction_end(struct broker *b, const struct caller *c, const struct tran
         return refuse(no, REFUSED_SLAVE_NOT_AVAILABLE, NULL);
     if (e->decision == TRANSACTION_UNDECIDED)
         return true;
+    if (!removed_shard_check(b, no))
+        return false;
     enum read_verdict found = read_half(b, c, e, &record, &half);
     bool ok = read_must_wait(found) && e->physical_offset < store_log_end(b->store)
                   ? refuse(no, REFUSED_SYSTEM_BUSY, "the half message cannot be read now; try again")

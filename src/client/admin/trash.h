@@ -8,7 +8,8 @@ struct rmq_trash_item {
     struct str id, kind, topic; /* kind: "topic", "cut", "replica" or "unknown" */
     struct str obstacle;        /* why it cannot be restored as it is; empty: it can */
     int64_t log_offset, time_ms, until_ms, bytes;
-    bool configured; /* it has the configuration of its topic */
+    bool configured;         /* it has the configuration of its topic */
+    bool is_deleted_by_user; /* false: the topic has moved to other brokers, or the broker does not know */
 };
 
 struct rmq_trash {

@@ -11,6 +11,7 @@ from server.program.support.shard_machines import FIRST, masters, shards_of
 
 TWO = (4, 5, 6)
 ADD = f"admin addShard -m {address(4)}:9876 -w 0"
+DIRECT = f"send orders --address {address(4)}:10911 -m direct"  # as a producer with an old route
 
 
 def start_from(backup, shard):
@@ -50,7 +51,17 @@ crocket("create topic pinned --queues 1 --ordered")
 crocket("send orders --broker two-broker-a -m kept")
 says("two-broker-a", f"admin topicRoute -t orders -n {address(5)}:9876")
 exits(1, "two-broker-a runs", "admin removeShard two --give-up")
+crocket("create topic old --queues 1")
+crocket("create topic own --queues 1 --shards two")
+crocket("create topic later --queues 6 --ordered --shards first")
 crocket("store backup data4 two")
+
+# The backup misses these changes.
+crocket("delete topic old")
+crocket("create topic accounts --queues 1 --ordered")
+crocket("create topic clicks --queues 1")
+crocket("admin scale later --brokers broker-a,two-broker-a -w 0")
+crocket("set topic orders --retention 30d")
 
 machines.stop_all(TWO)
 exits(1, "no broker of shard two runs", "health", 30)
@@ -61,8 +72,27 @@ for shard in "three", "":
 
 start_from("two", "two")
 is_refused("add --replace")
-crocket(f"{ADD} --replace")
+said = crocket(f"{ADD} --replace").stdout
 says("kept", "tail orders --from-beginning --end")
+assert "the shard's trash: old\n" in said and "that you had deleted: own\n" in said, said
+exits(1, "", "admin topicRoute -t old")
+assert shards_of("clicks") == {"first", "two"} and shards_of("own") == {"two"}
+for topic in "accounts", "later":
+    for key in range(12):
+        crocket(f"send {topic} --order {key} -m again")
+    assert any(row["stored"] for row in printed(f"admin scale {topic}")["brokers"] if row["broker"].startswith("two-"))
+    crocket(f"consume {topic} -g ledger --count 12 --timeout 60s")
+    crocket(f"delete topic {topic}")
+assert "settings-differ" not in crocket("doctor --json", check=False).stdout
+crocket("delete topic own")
+
+# Name servers that do not know the shard do not stop it.
+crocket("admin deleteKvConfig -s CROCKET_SHARDS -k two")
+machines.stop_all(TWO)
+machines.start_all(TWO, "two")
+until(lambda: "is not part of this cluster:" in servers[4].log(), START_S, "the shard is refused")
+exits(0, "SEND_OK", DIRECT, START_S)
+crocket(f"{ADD} --replace --no-topics")
 
 machines.stop_all(TWO)
 until(lambda: len(masters()) == 3, 30, "the name servers notice")
@@ -75,5 +105,16 @@ for topic in "orders", "moved", "pinned":
     crocket(f"consume {topic} -g shop --count 12 --timeout 60s")
 exits(0, "", "doctor", 60)
 machines.start_all(TWO, "two")
-until(lambda: "is not part of this cluster" in servers[4].log(), START_S, "its machines are refused when they come back")
+until(lambda: "is not part of this cluster any more" in servers[4].log(), START_S, "its machines are refused when they come back")
+exits(1, "shard two has left the cluster", DIRECT, START_S)
 assert len(masters()) == 3 and [row["shard"] for row in printed("admin shardList")["shards"]] == ["first"]
+
+# They remember that without a name server, until the shard is admitted again.
+until(lambda: all("two-broker-a refuses all sends" in servers[number].log() for number in TWO), START_S, "all replicas know")
+machines.stop_all(FIRST + TWO)
+machines.start_all(TWO, "two")
+exits(1, "shard two has left the cluster", DIRECT, START_S)
+machines.start_all(FIRST)
+crocket("health --wait")
+crocket(f"{ADD} --replace --no-topics")
+exits(0, "SEND_OK", DIRECT, START_S)

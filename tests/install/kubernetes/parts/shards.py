@@ -63,8 +63,8 @@ def take_name_twice():
 
 
 def keep_unread():
-    fails("an uninstall fails for read messages", uninstall(options="--timeout 5m"), f"{TWO}-shard")
-    works("the log says until when they stay", job_log(), "--discard-read")
+    fails("an uninstall fails for read messages", uninstall(options="--timeout 5m"), f"{TWO}-remove")
+    works("the log says until when they stay", job_log(job="remove"), "--discard-read")
     manual.follow("shard.discardRead=true")
     before = running(TWO)
     send_unread()
