@@ -1,5 +1,5 @@
 # Alerts for Prometheus on the metrics of brokers (Crocket's and those of RocketMQ 5.x). Add it to rule_files.
-# Replicas report what consumers have left, too: the most of a group's brokers counts, and not their sum. Only crocket_group_lag can be summed.
+# Replicas report what consumers have left, too: the most of a group's brokers counts, and not their sum.
 groups:
   - name: rocketmq
     rules:
