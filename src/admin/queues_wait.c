@@ -1,6 +1,7 @@
 #include "admin/queues_wait.h"
 
 #include "client/admin/new_queues.h"
+#include "client/scratch.h"
 #include "os/clock.h"
 #include "os/thread.h"
 
@@ -29,7 +30,10 @@ void queues_wait(struct admin *a, int32_t seconds, const struct str *topics, siz
     const int64_t began_ms = clock_mono_ms(), longest_ms = NEW_QUEUES_BROADCAST_S * INT64_C(1000);
     wait_for_routes(a, NEW_QUEUES_S);
     for (size_t i = 0; i < count && clock_mono_ms() - began_ms < longest_ms; i++) {
-        const struct rmq_queues_wait wait = rmq_new_queues_wait(&a->client, topics[i]);
+        struct arena kept = rmq_scratch_begin(&a->client);
+        struct rmq_queues_wait wait = rmq_new_queues_wait(&a->client, topics[i]);
+        wait.broadcaster = arena_str(&kept, wait.broadcaster);
+        rmq_scratch_end(&a->client, &kept);
         const int64_t rest_ms = began_ms + wait.seconds * INT64_C(1000) - clock_mono_ms();
         if (rest_ms <= 0)
             continue;
