@@ -253,6 +253,8 @@ void discard_record_describe(const struct discard_record *r, struct buf *out)
         buf_printf(out, "%s ", kinds[d->kind]);
     if (r->count || d->kind != DISCARD_PLAIN)
         buf_printf(out, "message%s", r->count == 1 ? "" : "s");
+    else if (d->log_offset >= DISCARD_SHARD_OFFSETS && !str_starts(d->detail, STR_LIT(DISCARD_LOST_SHARD)))
+        buf_add_lit(out, "messages of a broker that has left");
     else
         buf_printf(out, discard_is_routine(r) ? "the read messages" : "any unread messages");
     if (d->real_topic.len && !str_eq(d->real_topic, d->topic))

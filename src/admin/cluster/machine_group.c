@@ -11,6 +11,7 @@
 #include "base/need.h"
 #include "client/admin/broker.h"
 #include "client/admin/namesrv.h"
+#include "client/admin/scale/leaving.h"
 #include "client/admin/settings/settings.h"
 #include "os/thread.h"
 #include <errno.h>
@@ -57,7 +58,7 @@ static const struct broker_data *find_home(struct rmq_client *c, struct str host
     return NULL;
 }
 
-/* Sets brokerPermission on all running brokers of the group. */
+/* Sets brokerPermission on all running brokers of the group. That only changes routes, so they are closed or opened, too. */
 static int permit(struct rmq_client *c, const struct broker_data *b, const char *permission, struct err *err)
 {
     for (size_t i = 0; i < b->addr_count; i++) {
@@ -66,7 +67,9 @@ static int permit(struct rmq_client *c, const struct broker_data *b, const char 
         if (rmq_broker_config(c, address, &config, IGNORED) ||
             str_eqz(rmq_config_value(config, "brokerPermission"), permission))
             continue;
-        if (rmq_update_broker_config(c, address, "brokerPermission", permission, &note, err))
+        const char *until = strcmp(permission, READ_ONLY) == 0 ? RMQ_CLOSED_VALUE : "0";
+        if (rmq_update_broker_config(c, address, RMQ_CLOSED_KEY, until, &note, err) ||
+            rmq_update_broker_config(c, address, "brokerPermission", permission, &note, err))
             return -1;
     }
     return 0;

@@ -4,6 +4,7 @@
 #include "base/need.h"
 #include "client/admin/broker.h"
 #include "client/admin/copy.h"
+#include "client/admin/scale/leaving.h"
 #include "client/admin/settings/settings.h"
 #include "client/scratch.h"
 #include "client/shared_settings.h"
@@ -22,12 +23,12 @@ static const struct json *shared_keys(struct shard_change *s, struct err *err)
     return json_get(table, "broker") ? json_get(table, "broker") : &none;
 }
 
-/* The other two keys follow from the number and the state of a shard's own machines. */
+/* The other keys follow from the number and the state of a shard's own machines. */
 static bool is_copied(const struct json *entry)
 {
     const struct str key = json_text(entry->key);
     return !str_is_null(json_str(entry, "value")) && !str_eqz(key, "minInSyncReplicas") &&
-           !str_eqz(key, "brokerPermission");
+           !str_eqz(key, "brokerPermission") && !str_eqz(key, RMQ_CLOSED_KEY);
 }
 
 int shard_give_keys(struct shard_change *s, struct err *err)

@@ -78,6 +78,7 @@ static void the_group_of_a_machine_that_leaves_ends_if_it_is_empty(void **state)
         assert_int_equal(exit_code, 1); /* nobody else answers */
         assert_int_equal(count(printed, "b1 has no messages, so it ends"), cases[i].closed);
         assert_int_equal(count(asked, "brokerPermission=4"), cases[i].closed);
+        assert_int_equal(count(asked, "startAcceptSendRequestTimeStamp=253402214400000"), cases[i].closed);
     }
 }
 

@@ -236,6 +236,7 @@ static void a_drained_broker_is_closed_only_if_nothing_is_left(void **state)
         fail_msg("%s", err.text);
     assert_int_not_equal(send_one("%DLQ%billing"), RESP_SUCCESS);
     assert_true(journal_has(&b, "2 read or retained messages given up with broker-a"));
+    assert_false(journal_has(&b, "unread"));
     assert_int_equal(rmq_scale_revive(&tool, &(struct rmq_scale){.brokers = &gains, .count = 1}, 1, &err), 0);
     assert_int_equal(send_one("%DLQ%billing"), RESP_SUCCESS);
 }
