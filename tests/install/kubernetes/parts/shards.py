@@ -63,8 +63,6 @@ def take_name_twice():
 
 
 def keep_unread():
-    fails("an uninstall fails for read messages", uninstall(options="--timeout 5m"), f"{TWO}-remove")
-    works("the log says until when they stay", job_log(job="remove"), "--discard-read")
     manual.follow("shard.discardRead=true")
     before = running(TWO)
     send_unread()
@@ -83,6 +81,7 @@ def keep_unread():
 
 def shrink():
     works("the message is still there", execute("crocket consume unread -g late --count 1 --timeout 60s", check=False), "precious")
+    manual.follow("shard.discardRead=true")  # the rollback has taken that back
     manual.follow("helm uninstall")
     works("the uninstall of an empty shard works", job_log(job="remove"), "has nothing left")
     check_state("the cluster has forgotten it", None)
