@@ -40,6 +40,7 @@ async function move(page) {
   for (const name of [from, to]) await press(page, `::-p-xpath(//dialog//label[contains(., "${name}")]/input)`, "Space");
   await says(page, `dialog tbody`, `${from}100 % 4 queues0 %`, `${to}0 % 100 % 4 queues`);
   await says(page, "dialog .facts", "Messages that stay until they are consumed: 3");
+  await says(page, "dialog", "Give up read messages (0)");
   await press(page, "dialog button.main");
   await press(page, "::-p-xpath(//section//button[.='Pause'])");
   await says(page, ".move [role=status]", "paused");

@@ -1,13 +1,20 @@
-"""`drain` says what keeps a topic on the broker that it leaves."""
+"""`drain` and the console say what keeps a topic on the broker that it leaves."""
+
+import json
 
 from harness.machines import until
 from harness.protocols.remoting import COMMIT, Remoting
-from harness.servers import NAMES, crocket, printed, servers
+from harness.servers import NAMES, crocket, exits, page, printed, servers
 
 
 def drain(topic):
     done = crocket(f"admin drain broker-a -t {topic} -w 0")
     return done.stdout + done.stderr
+
+
+def console_drains(topic, **choices):
+    answer = page("127.0.0.1:8080/api/drain", json.dumps(dict(broker="broker-a", topic=topic, **choices)))()
+    return json.loads(answer.partition("\n#")[0])["topics"][0]
 
 
 def lane_is_open():
@@ -25,7 +32,7 @@ def lane_fails():
 servers.start("a", "server --data a --advertise 127.0.0.1 --remoting-port -1", brokerName="broker-a")
 servers.start("b", f"broker -n {NAMES} --data b --advertise 127.0.0.1 --broker-port 10921 --grpc-port 8091", brokerName="broker-b")
 client = Remoting(NAMES)
-for topic in "orders", "unread", "empty", "kept", "retried":
+for topic in "orders", "unread", "empty", "kept", "retried", "carts":
     crocket(f"admin updateTopic -b 127.0.0.1:10911 -t {topic} -r 1 -w 1")
     until(lambda topic=topic: len(client.masters()) == 2 and bool(client.brokers(topic)), 30, f"{topic} has a route")
 crocket("admin updateSubGroup -c DefaultCluster -g billing")
@@ -56,3 +63,13 @@ client.send("retried", "fails")
 client.send_back(next(iter(client.consume("retried", "slow"))), "slow", 1)
 client.at(client.writer("retried"), COMMIT, dict(consumerGroup="slow", topic="retried", queueId=0, commitOffset=1))
 until(lambda: "group slow has 1 messages to consume, such as of retried" in drain("retried"), 20, "the group of a due retry is named")
+
+# Sharding keys and read messages need the user's word.
+client.send("carts", "lamp", order="alice")
+client.at(client.writer("carts"), COMMIT, dict(consumerGroup="slow", topic="carts", queueId=0, commitOffset=1))
+exits(1, "overtake unread ones: carts. Nothing was moved", "admin drain broker-a -t carts -w 0")
+assert "acceptRisks" in console_drains("carts")["error"]
+assert "error" not in console_drains("carts", acceptRisks=True)
+assert "1 read messages" in console_drains("carts")["stays"]
+assert "stays" not in console_drains("carts", discardRead=True, preview=True)
+exits(1, "broker-a has 1 read messages .* until 20.*--discard-read", "admin drain broker-a -t carts -w 0 --finish")
