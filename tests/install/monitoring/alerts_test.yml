@@ -143,7 +143,7 @@ tests:
           - exp_labels: { cluster: c, consumer_group: g, severity: warning }
             exp_annotations:
               summary: "7 messages wait for g, which has no consumer"
-              description: "Start its consumers, or delete the group if nobody needs it: crocket admin deleteSubGroup -g g"
+              description: "Start its consumers, or delete the group if nobody needs it: crocket delete group g"
   - name: the brokers of a machine whose disk hangs are one alert
     interval: 1m
     input_series:
