@@ -24,6 +24,8 @@ enum {
     ABSENT_MS = 1000, /* how long it is cached that a topic, group or user does not exist, as it may be created soon */
     RENEWING_MS = 5000, /* time limit for one thread to fetch an entry again while requests use the stale one */
     RETURN_MS = 60000,  /* time after a broker's start in which missing ones are taken to be starting, too */
+    SLOW_MS = 500,      /* a refused connection fails sooner */
+    SILENT_MS = 60000,
     ABSENT_MAX = 10000, /* most entries for names that do not exist, as clients can ask for any name */
 };
 
@@ -124,12 +126,20 @@ static void keep(struct cluster_metadata *m, enum metadata_kind kind, struct str
         free_entry(old ? old : f);
 }
 
+static void note_silence(struct cluster_metadata *m, const struct err *outcome, int64_t began_ms)
+{
+    const int64_t now = clock_mono_ms();
+    const bool is_silent = outcome->code && rmq_is_lost(outcome) && now - began_ms >= SLOW_MS;
+    atomic_store(&m->silent_until_ms, is_silent ? now + SILENT_MS : 0);
+}
+
 void metadata_fetch(struct cluster_metadata *m, enum metadata_kind kind, struct str name)
 {
     struct metadata_entry *f = calloc(1, sizeof *f);
     if (f == NULL)
         return;
     f->is_early = m->conf && !atomic_load(&m->knows_all);
+    const int64_t began_ms = clock_mono_ms();
     struct peer *peer = take_client(m, &f->err);
     if (peer == NULL || metadata_fill(m, &peer->client, kind, name, f)) {
         if (f->err.code == 0)
@@ -138,6 +148,8 @@ void metadata_fetch(struct cluster_metadata *m, enum metadata_kind kind, struct 
         f->err.code = 0;
     }
     peers_give(m->peers, peer, PEER_ANSWERED);
+    if (kind == METADATA_TOPIC)
+        note_silence(m, &f->err, began_ms);
     keep(m, kind, name, f);
 }
 
@@ -187,7 +199,7 @@ bool metadata_ready(struct cluster_metadata *m, enum metadata_kind kind, struct 
     const struct metadata_entry *f = map_get(&m->entries[kind], name);
     bool ready = f && (now < atomic_load_explicit(&f->fresh_until_ms, memory_order_relaxed) || may_be_stale(f, now));
     pthread_rwlock_unlock(&m->lock);
-    return ready;
+    return ready || (kind == METADATA_TOPIC && metadata_keeps_route(m, name));
 }
 
 /* Reserves the fetching of a cache entry for this thread. Returns false if another thread is already fetching it. */

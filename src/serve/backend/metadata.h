@@ -32,6 +32,9 @@ struct str metadata_namesrv(const struct cluster_metadata *m); /* "a:1;b:2", NUL
 
 /* Returns whether the cache has this topic, group or user, and its entry is not too old. */
 bool metadata_ready(struct cluster_metadata *m, enum metadata_kind kind, struct str name);
+/* Returns whether a request has to use the cached route, however old: the name servers are silent, and waiting for them
+ * would outlast the client's timeout. The route is then fetched in the background. */
+bool metadata_keeps_route(struct cluster_metadata *m, struct str topic);
 /* Fetches a topic, group or user, unless its cache entry is fresh or another thread is fetching it. */
 void metadata_renew(struct cluster_metadata *m, enum metadata_kind kind, struct str name);
 /* Fetches a topic, group or user, even if its cache entry is fresh. */
@@ -82,7 +85,7 @@ bool metadata_route_may_come(struct cluster_metadata *m, struct str topic);
 struct str metadata_writer(struct cluster_metadata *m, struct str topic, struct str key, int32_t *queue_id,
                            struct refusal *no);
 /* Chooses a master for a message that has not reached its first one: that of the own replica group if it takes the topic,
- * else any that has not failed lately. Returns NULL if there is none. *broker is valid until metadata_free. */
+ * else the one whose last failure is longest ago. Returns NULL if there is none. *broker is valid until metadata_free. */
 const struct place *metadata_spare_writer(struct cluster_metadata *m, struct str topic, struct str *broker);
 /* Returns the names of the brokers that serve consumers, in the arena, with room for one more. If *n is 0, *no says why. */
 struct str *metadata_readers(struct cluster_metadata *m, struct str topic, struct arena *a, size_t *n,

@@ -2,6 +2,7 @@
 # label: patient
 
 import re
+import time
 from contextlib import closing
 
 from harness.machines import address, until
@@ -80,3 +81,18 @@ for number, port in enumerate(http * 10):
     port.post("clicks", {"body": f"click-{number}"})
     sent.add(f"click-{number}")
 until(lambda: any(map(receive, http)), START_S, "a consumer gets them")
+
+# Machines without power refuse no connection. After one slow request, a server no longer waits for the name servers.
+for number in FIRST:
+    machines.hosts[number].filter('iifname "eth0" drop')
+
+
+def is_quick():
+    time.sleep(4.5)  # a route that has not been used for so long is fetched first
+    began = time.monotonic()
+    with closing(Json(f"{address(4)}:8082", 60, keys=ADMIN)) as port:
+        port.post("clicks", {"body": "later"})
+    return time.monotonic() - began < 8  # each of them would take 3 s
+
+
+until(is_quick, START_S, "a send does not wait for the name servers")
