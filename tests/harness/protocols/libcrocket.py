@@ -42,6 +42,7 @@ class Libcrocket:
     def __init__(self, name_servers, in_order=False):
         self.in_order = in_order
         self.settings = dict(namesrvAddr=name_servers)
+        self.consumer_settings = dict(consumeFromWhere="CONSUME_FROM_FIRST_OFFSET")
         self.producers, self.consumers = {}, {}
         self.commits = lambda body: None  # not known yet
 
@@ -93,7 +94,7 @@ class Libcrocket:
     @refusing
     def consume(self, topic, group, most=32):
         if group not in self.consumers:
-            self.consumers[group] = crocket.Consumer(group, topic, consumeFromWhere="CONSUME_FROM_FIRST_OFFSET", orderly=self.in_order, **self.settings)
+            self.consumers[group] = crocket.Consumer(group, topic, orderly=self.in_order, **self.consumer_settings, **self.settings)
         consumer, got = self.consumers[group], []
         while len(got) < most and (more := consumer.poll(most - len(got), timeout=0 if got else 0.05)):
             for message in more:  # the next call may be on another thread, and an ordered queue waits for this

@@ -144,6 +144,7 @@ class Trial:
             for protocol in module.Case.protocols + (module.Case.libraries() if self.options.long else ())
             if not self.options.only or {kind, protocol} & set(self.options.only)
             if kind not in self.operation.left_out
+            if self.operation.moves_topics or not module.Case.needs_move
             if not (self.options.defaults and {kind, protocol} & NEED_SETTINGS)
         ]
         assert wave, "--only leaves no kind of message: the unmodified clients need --long"

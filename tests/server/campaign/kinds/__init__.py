@@ -41,6 +41,7 @@ class Kind:
     is_long_lived = False  # commands have to keep even its consumed messages
     hidden = 0  # so many of its messages are purged, or expire as their topic says
     ends_as = "consumed"  # what the tools have to say of a delivered message: or "deadLetter", or "open" if it is not acknowledged
+    needs_move = False  # only operations that move topics have it
     has_messages = True  # otherwise the tools have nothing to say of it
     send_meanwhile = None  # a method that sends one message, called again and again during the operation
 

@@ -105,6 +105,8 @@ class Operation:
     is_planned = True  # no server crashes, so committed offsets hold
     keeps_leases = False  # queue locks and ordered messages in flight stay with their consumers
     restarts = False  # each server stops, and soon has its address again
+    moves_topics = False  # to other brokers, with all their queues readable at the end
+    removes_brokers = False  # with the consumed messages that they have
     moves_clock = False  # so messages expire late, also those of later operations
     drops_consumed = False  # its copies of unread messages go when they are read
     is_random = True  # the random form may use it: it leaves three machines of this release, and most promises

@@ -18,6 +18,7 @@ def scale(trial, brokers):
 class Row(Operation):
     topologies = (BESIDE_SHARD,)
     seconds = 25
+    moves_topics = True
     is_random = False
 
     def disturb(self, trial):

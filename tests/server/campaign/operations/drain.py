@@ -8,6 +8,7 @@ from . import Operation
 
 class Row(Operation):
     keeps_leases = True
+    moves_topics = True
     is_random = False
 
     def run(self, trial):

@@ -14,6 +14,7 @@ class Row(Operation):
     topologies = (ON_SHARD,)
     seconds = 50  # after the time for which a drained topic stays in any case
     is_random = False
+    moves_topics = removes_brokers = True
     has_traffic = False  # the consumers use the connections
     left_out = (*scale_and_finish.STAYING, *HOLDING)
     limit = "messages that no group consumes, or that stay after their consumption, hold the shard and are left out here"

@@ -5,6 +5,7 @@ from . import Operation
 
 class Row(Operation):
     keeps_leases = True
+    moves_topics = True
     is_random = False  # scale-and-remove includes it
 
     def run(self, trial):
