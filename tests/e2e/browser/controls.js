@@ -76,6 +76,17 @@ async function order(page) {
   await change(page, "Change topic", { ordered: false });
   await page.waitForSelector("h1 .badge", { hidden: true });
   assert.deepStrictEqual(await state(), [false, 8, 8]);
+
+  // Once the topic is in use, its new queues are readable first.
+  await api("message/send", { topic: name, body: "first" });
+  await page.evaluate("{ const later = setTimeout; window.setTimeout = (call, ms) => later(call, ms === 1000 ? 300 : ms); }");
+  await fill(page, "Change topic", { writeQueues: "9" });
+  await (await page.waitForSelector(".change[open] .preview form button"))?.click();
+  await says(page, ".change[open] [role=timer]", "Keep this page open");
+  assert.deepStrictEqual(await state(), [false, 8, 9]);
+  await says(page, ".change[open] .good", "Changed");
+  assert.deepStrictEqual(await state(), [false, 9, 9]);
+  await page.reload();
 }
 
 /** @param {Page} page */
