@@ -15,5 +15,5 @@ class Row(Operation):
         done = run(trial.options.crocket, "admin", "drain", trial.homes[0], "-w", "0", "--accept-risks", check=False, seconds=180, env=trial.cluster.environment)
         assert done.returncode == 0 or "is a compaction topic" in done.stderr, done.stderr
         for case in trial.cases:  # the refusal must not hide another failure
-            if case.kind not in ("compaction", "ordered", "static-topic"):  # the last two keep their routes, and are forwarded
+            if case.kind not in ("compaction", "ordered", "reset-after-move", "static-topic"):  # the last three keep their routes, and are forwarded
                 until(lambda case=case: patiently(lambda: case.admin.writer(case.topic)).name != trial.homes[0], 30, f"{case.topic} has moved")
