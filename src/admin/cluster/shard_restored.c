@@ -23,7 +23,7 @@
 
 enum { SAME_DELETION_MS = 60000 }; /* one command deletes a topic from all brokers within this time */
 
-struct catching_up {
+struct restored_shard {
     struct shard_change *shard;
     struct rmq_client *client;
     struct rmq_settings *others; /* the topics of the masters outside of the shard */
@@ -62,7 +62,7 @@ static int read_deletions(struct rmq_client *c, const char *address, struct map 
     return 0;
 }
 
-static int read_other(struct catching_up *u, struct rmq_settings *other, struct err *err)
+static int read_other(struct restored_shard *u, struct rmq_settings *other, struct err *err)
 {
     if (rmq_settings_read(u->client, other, SETTING_TOPICS, err))
         return -1;
@@ -75,7 +75,7 @@ static int read_other(struct catching_up *u, struct rmq_settings *other, struct 
     return read_deletions(u->client, other->address, &u->deletions, err);
 }
 
-static int read_cluster(struct catching_up *u, struct err *err)
+static int read_cluster(struct restored_shard *u, struct err *err)
 {
     struct rmq_members all;
     if (rmq_members(u->client, NULL, &all, err) || rmq_all_pinned(u->client, NULL, &u->pinned, err))
@@ -131,7 +131,7 @@ static struct str places_change(struct arena *a, const struct queue_places *plac
     return change;
 }
 
-static int create_topic(struct catching_up *u, const char *address, struct rmq_topic_change *t,
+static int create_topic(struct restored_shard *u, const char *address, struct rmq_topic_change *t,
                         const struct topic_config *like, struct err *err)
 {
     const struct rmq_settings *source = map_get(&u->sources, like->name);
@@ -145,7 +145,7 @@ static int create_topic(struct catching_up *u, const char *address, struct rmq_t
 }
 
 /* now: the topic on the shard's broker, or NULL. */
-static int give_queues(struct catching_up *u, const struct rmq_broker *b, const struct topic_config *like,
+static int give_queues(struct restored_shard *u, const struct rmq_broker *b, const struct topic_config *like,
                        const struct topic_config *now, struct err *err)
 {
     struct arena *a = &u->client->arena;
@@ -173,7 +173,7 @@ static int give_queues(struct catching_up *u, const struct rmq_broker *b, const 
     return is_same ? 0 : rmq_copy_topic(u->client, b->address, &t, err);
 }
 
-static int give_all_queues(struct catching_up *u, const struct rmq_broker *b, struct err *err)
+static int give_all_queues(struct restored_shard *u, const struct rmq_broker *b, struct err *err)
 {
     struct rmq_settings own = {b->address};
     int rc = rmq_settings_read(u->client, &own, SETTING_TOPICS, err);
@@ -203,7 +203,7 @@ static void give_setting(void *arg, const struct setting_difference *d)
 /* ---- topics that only the shard has ---- */
 
 /* A later message or an own deletion shows that the topic was created again, on this shard alone. */
-static int was_deleted(struct catching_up *u, const struct rmq_brokers *masters, const struct map *own_deletions,
+static int was_deleted(struct restored_shard *u, const struct rmq_brokers *masters, const struct map *own_deletions,
                        struct str topic, bool *out, struct err *err)
 {
     const struct rmq_trash_item *there = map_get(&u->deletions, topic), *here = map_get(own_deletions, topic);
@@ -223,7 +223,7 @@ static void add_name(struct buf *list, struct str name)
     buf_printf(list, "%s%.*s", list->len ? ", " : "", STR_ARG(name));
 }
 
-static int delete_stale(struct catching_up *u, const struct rmq_brokers *masters, const struct map *lone,
+static int delete_stale(struct restored_shard *u, const struct rmq_brokers *masters, const struct map *lone,
                         struct err *err)
 {
     struct map own_deletions = {0};
@@ -255,7 +255,7 @@ static int delete_stale(struct catching_up *u, const struct rmq_brokers *masters
 /* ---- all steps ---- */
 
 /* Adds the topics that no other broker has to `lone`. */
-static int update_master(struct catching_up *u, const struct rmq_broker *b, struct map *lone, struct err *err)
+static int update_master(struct restored_shard *u, const struct rmq_broker *b, struct map *lone, struct err *err)
 {
     struct rmq_settings own = {b->address};
     struct settings_copy copy = {u->client, err};
@@ -271,7 +271,7 @@ static int update_master(struct catching_up *u, const struct rmq_broker *b, stru
 }
 
 /* The settings of such a topic were only on the lost machines. */
-static void warn_of_lost(const struct catching_up *u, const struct map *lone)
+static void warn_of_lost(const struct restored_shard *u, const struct map *lone)
 {
     for (size_t i = 0; i < u->pinned.pair_count; i++) {
         const struct kv_pair *p = &u->pinned.pairs[i];
@@ -286,7 +286,7 @@ static void warn_of_lost(const struct catching_up *u, const struct map *lone)
 
 int shard_catch_up(struct shard_change *s, struct err *err)
 {
-    struct catching_up u = {s, &s->a->client};
+    struct restored_shard u = {s, &s->a->client};
     struct map lone = {0};
     int rc = shard_find_masters(s, err) || read_cluster(&u, err) ? -1 : 0;
     struct rmq_brokers masters = {need(arena_calloc(&u.client->arena, (s->count + 1) * sizeof *masters.items))};
