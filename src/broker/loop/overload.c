@@ -1,6 +1,6 @@
 /*
  * Decides when an event loop refuses sends. An overload means that sends wait for long again and again, not that many
- * wait at once: short bursts are stored, and so are messages that arrived while the process was suspended. The loop
+ * wait at once: short bursts are stored, and so are messages that arrived while the loop stood still. The loop
  * counts as overloaded when a send has waited for longer than the limit (waitTimeMillsInSendQueue), and sends have been
  * waiting for more than half of the limit during at least that time. From then on, sends that have waited for more than
  * half of the limit are refused. So the loop always has work, and answers stored messages soon. A shorter limit would
@@ -20,6 +20,8 @@
 #include "broker/loop/overload.h"
 
 #include <stddef.h>
+
+#include "base/minmax.h"
 
 enum {
     ALLOWED_US = 500, /* allowed waiting time of a message, in µs per ms of patience_ms: half of it */
@@ -103,10 +105,20 @@ static void count_time(struct overload *o, int64_t now_us, int64_t idle_us)
         o->left_us = MOST_LEFT_US;
 }
 
+/* A loop that has stood still, for the disk or the processor, gets as long again to catch up before waits count. */
+static void excuse_stall(struct overload *o, const struct overload_time *t)
+{
+    int64_t stall_us = min_i64(t->now_us - o->last_us, t->waited_us);
+    if (stall_us > max_i64(t->patience_ms, WINDOW_MS) * 1000)
+        o->excused_us = max_i64(o->excused_us, t->now_us + stall_us);
+}
+
 /* Returns whether the loop is overloaded, given how long this message has waited. */
 static bool is_overloaded(struct overload *o, const struct overload_time *t)
 {
     int64_t now_ms = t->now_us / 1000, waited_ms = t->waited_us / 1000;
+    if (t->now_us < o->excused_us)
+        return false;
     if (o->is_on)
         return true;
     if (waited_ms <= t->patience_ms / 2)
@@ -130,6 +142,7 @@ static bool is_late(const struct overload *o, int64_t share, const struct overlo
 bool overload_refuses(struct overload *o, const struct overload_sender *s, const struct overload_time *t, bool must)
 {
     next_window(o, t->now_us / 1000);
+    excuse_stall(o, t);
     count_time(o, t->now_us, t->idle_us);
     uint32_t *topic = &o->of_topic[s->topic % OVERLOAD_SENDERS], *user = &o->of_user[s->user % OVERLOAD_SENDERS],
              *conn = s->many ? topic : &o->of_conn[s->conn % OVERLOAD_SENDERS];

@@ -24,7 +24,8 @@ struct overload {
     int64_t left_us; /* time that may still be spent on refusals */
     /* time spent on refusals beyond one part in REFUSING_PART; reading from refused connections is delayed for it */
     int64_t owed_us;
-    int64_t last_us; /* time when the last send was handled */
+    int64_t last_us;    /* time when the last send was handled */
+    int64_t excused_us; /* until then the loop catches up after a stall */
     bool last_refused;
     /* Numbers of recently accepted messages: of all senders, and by hash of the topic, the user and the connection. */
     uint32_t taken, of_topic[OVERLOAD_SENDERS], of_user[OVERLOAD_SENDERS], of_conn[OVERLOAD_SENDERS];

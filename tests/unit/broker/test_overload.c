@@ -253,6 +253,20 @@ static void test_twice_the_load(void **state)
     assert_false(l.o.is_on);
 }
 
+/* The disk holds the loop up for 2 s. What has come meanwhile takes it 0.6 s more. */
+static void test_a_stall_is_no_overload(void **state)
+{
+    begin();
+    most_waiting = 10000;
+    for (int i = 0; i < 8; i++)
+        add(i % 4, 0, i, 24000 / 8);
+    run_ms(1000);
+    l.now_us += 2000000;
+    run_ms(4000);
+    assert_true(sum(false) > 100000);
+    assert_int_equal(sum(true), 0);
+}
+
 /* Four times the load, and a refusal costs nearly half of a message: there would be no time for anything else. */
 static void test_more_than_can_be_refused(void **state)
 {
@@ -427,6 +441,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_twice_the_load),
+        cmocka_unit_test(test_a_stall_is_no_overload),
         cmocka_unit_test(test_more_than_can_be_refused),
         cmocka_unit_test(test_nobody_waits_long_for_a_refusal),
         cmocka_unit_test(test_an_overload_ends_with_bursts),
