@@ -444,8 +444,12 @@ int store_mark_running(struct store *s, struct err *err)
 {
     char text[STORE_ABORT_TEXT];
     store_abort_text(text);
+    /* A directory that was just restored or copied may be only in memory, and new messages are lost with it. */
+    int r = clog_max(s->log) > 0 ? s->fs->sync_all(s->fs, s->lock_fd) : 0;
+    if (r)
+        return err_sys(err, -r, "cannot sync the file system of %s", s->conf.storePathRootDir);
     /* A clean stop has left a text in the abort file. It must be replaced durably. */
-    int r = write_abort(s, text, s->abort_file == ABORT_SHARED);
+    r = write_abort(s, text, s->abort_file == ABORT_SHARED);
     if (r == 0)
         r = sync_mark_open(&s->sync_mark, s->fs, s->abort_path, text);
     if (r == 0)

@@ -142,6 +142,31 @@ static void a_start_after_a_kill_keeps_the_page_cache(void **state)
     fs_sim_free(disk);
 }
 
+/* As after a restore with cp: the directory is whole, but only in memory. */
+static void a_start_syncs_what_was_copied_into_the_store(void **state)
+{
+    for (uint64_t seed = 1; seed <= 20; seed++) {
+        struct fs_sim *disk = fs_sim_new(seed);
+        const struct fs *fs = fs_sim_fs(disk);
+        struct fixture f = {.fs = fs};
+        struct fs_stat st;
+        fixture_conf(&f.conf, "/store");
+        open_on(&f);
+        produce(&f);
+        fixture_close(&f);
+        int fd = fs->open(fs, "/store/copied", FS_WRITE | FS_CREATE);
+        assert_int_equal(fs_write_all(fs, fd, "whole", 5, 0), 0);
+        fs->close(fs, fd);
+        open_on(&f);
+        kill_store(&f, disk);
+        fs_sim_crash(disk);
+        assert_int_equal(fs->stat(fs, "/store/copied", &st), 0);
+        assert_int_equal(st.size, 5);
+        conf_free(&store_conf_table, &f.conf);
+        fs_sim_free(disk);
+    }
+}
+
 static void index_all(struct fixture *f)
 {
     while (indexer_step(f->s))
@@ -184,6 +209,7 @@ int main(void)
         cmocka_unit_test(what_is_acknowledged_after_the_restart_survives),
         cmocka_unit_test(what_the_start_cuts_off_is_in_the_trash),
         cmocka_unit_test(a_start_after_a_kill_keeps_the_page_cache),
+        cmocka_unit_test(a_start_syncs_what_was_copied_into_the_store),
         cmocka_unit_test(a_stop_with_a_failed_write_loses_no_key),
     };
     log_set_fd(-1); /* the failures are meant */
