@@ -6,8 +6,8 @@
 #include "broker/admin/waiting_messages.h"
 
 #include "broker/broker_int.h"
-#include "broker/pop/open_checkpoints.h"
 #include "broker/pop/pop_int.h"
+#include "broker/pop_records/open_checkpoints.h"
 #include "broker/topic/topic_manager.h"
 #include "message/topic_names.h"
 #include "os/clock.h"

@@ -12,11 +12,14 @@
 #include "broker/group/subscription_group.h"
 #include "broker/ha/claim_sources.h"
 #include "broker/offset/offset_holdings.h"
+#include "broker/pop_records/open_checkpoints.h"
 #include "broker/pop_records/pop_log.h"
 #include "broker/pop_records/pop_record.h"
 #include "broker/topic/topic_mirrored.h"
 #include "message/pending.h"
+#include "os/clock.h"
 #include "store/deletion.h"
+#include "store/replica.h"
 
 enum { AT_ONCE = 256 };
 
@@ -54,6 +57,8 @@ struct claim_search {
     struct map topics; /* name -> struct topic_claims */
     struct arena arena, scratch;
     struct store_window window;
+    struct open_checkpoints *pops;
+    int64_t acks_below; /* log offset; 0: acknowledgements are not read */
     bool is_unknown;
 };
 
@@ -272,20 +277,34 @@ static bool pop_holds(const struct claim_search *u, const struct pop_key *k, int
            store_subscription_deleted_at(s, k->group, popped) <= log_offset;
 }
 
+static void report_pop(struct claim_search *u, const struct pop_key *k, int64_t log_offset)
+{
+    const struct cq *q = store_queue(u->b->store, k->topic, k->queue_id, false);
+    if (q && (str_is_null(u->topic) || str_eq(u->topic, k->topic)) && pop_holds(u, k, log_offset))
+        report(u, q, k->group, k->start_offset, CLAIM_HOLDS);
+}
+
 static void add_pop(struct claim_search *u, enum read_verdict found, const struct msg_view *v)
 {
     struct pop_record r;
-    const struct pop_key *k = &r.checkpoint.key;
     arena_reset(&u->scratch);
     enum pop_record_type type = found == READ_FOUND
                                     ? pop_record_read(&v->m, &u->scratch, str_from(u->b->conf->brokerName), &r)
                                     : POP_RECORD_NONE;
     u->is_unknown |= read_must_wait(found) || type == POP_RECORD_NO_MEMORY;
-    if (type != POP_RECORD_CHECKPOINT || r.checkpoint.count == 0 || k->elsewhere)
+    if (type == POP_RECORD_ACKS && v->m.physical_offset < u->acks_below)
+        (void)open_checkpoints_ack(u->pops, &r.acks);
+    if (type != POP_RECORD_CHECKPOINT || r.checkpoint.count == 0 || r.checkpoint.key.elsewhere)
         return;
-    const struct cq *q = store_queue(u->b->store, k->topic, k->queue_id, false);
-    if (q && (str_is_null(u->topic) || str_eq(u->topic, k->topic)) && pop_holds(u, k, v->m.physical_offset))
-        report(u, q, k->group, k->start_offset, CLAIM_HOLDS);
+    if (u->acks_below)
+        u->is_unknown |= !open_checkpoints_add(u->pops, &r.checkpoint, 0, &v->m);
+    else
+        report_pop(u, &r.checkpoint.key, v->m.physical_offset);
+}
+
+static bool is_ack(const struct store_entry *e)
+{
+    return e->tags_code == java_hash(STR_LIT("ack")) || e->tags_code == java_hash(STR_LIT("bAck"));
 }
 
 static void add_pops(void *arg, struct cq *q)
@@ -302,10 +321,31 @@ static void add_pops(void *arg, struct cq *q)
         else
             u->is_unknown = read_must_wait(store_entries(s, q, at, e, AT_ONCE, &n));
         for (size_t i = 0; i < n; i++)
-            if (e[i].tags_code != java_hash(STR_LIT("ack")) && e[i].tags_code != java_hash(STR_LIT("bAck")))
+            if (e[i].physical_offset < u->acks_below || !is_ack(&e[i]))
                 add_pop(u, store_read_next(s, e[i].physical_offset, &u->window, &v), &v);
         at += max_i64((int64_t)n, 1);
     }
+}
+
+/* The revive log is finished only up to its oldest open pop, and reading its acknowledgements costs far more than the rest of a
+ * search. So finished pops behind that one hold their messages too, unless a refusal is near. An acknowledgement counts
+ * if it was confirmed before the search: a pop that replaces its own is then found in any queue. */
+static void add_all_pops(struct claim_search *u, struct str revive_topic)
+{
+    struct store *s = u->b->store;
+    u->pops = store_room(s) != ROOM_UNLIMITED ? arena_calloc(&u->arena, sizeof *u->pops) : NULL;
+    if (u->pops) {
+        open_checkpoints_init(u->pops, clock_wall_ms());
+        u->acks_below = min_i64(store_confirmed(s), store_flushed(s));
+    }
+    store_each_queue_of(s, revive_topic, add_pops, u);
+    if (u->pops == NULL)
+        return;
+    for (struct map_slot *slot = NULL; (slot = map_next(&u->pops->by_key, slot));) {
+        const struct open_checkpoint *o = slot->value;
+        report_pop(u, &o->c.key, o->log_offset);
+    }
+    open_checkpoints_free(u->pops);
 }
 
 static enum read_offsets find_claims(struct broker *b, struct str topic, bool with_pops, claim_fn *fn, void *arg)
@@ -323,7 +363,7 @@ static enum read_offsets find_claims(struct broker *b, struct str topic, bool wi
     else
         store_each_queue(b->store, add_queue, &u);
     if (with_pops)
-        store_each_queue_of(b->store, revive->name, add_pops, &u);
+        add_all_pops(&u, revive->name);
     u.is_unknown |= !arena_ok(&u.arena);
     claim_offsets_release(u.offsets);
     store_window_free(&u.window);

@@ -3,7 +3,7 @@
 #define CROCKET_BROKER_POP_POP_IN_FLIGHT_H
 
 #include "base/arena.h"
-#include "broker/pop/open_checkpoints.h"
+#include "broker/pop_records/open_checkpoints.h"
 
 struct broker;
 

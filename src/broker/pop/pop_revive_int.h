@@ -7,9 +7,9 @@
 #define CROCKET_BROKER_POP_POP_REVIVE_INT_H
 
 #include "broker/loop/broker_loop.h"
-#include "broker/pop/open_checkpoints.h"
 #include "broker/pop/pop_revive.h"
 #include "broker/pop/retry_move.h"
+#include "broker/pop_records/open_checkpoints.h"
 #include "os/repeater.h"
 
 /* Property of the acknowledgements that the revive thread writes. */

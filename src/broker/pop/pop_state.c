@@ -6,7 +6,7 @@
 #include "broker/counts/stats.h"
 #include "broker/offset/consumer_offset.h"
 #include "broker/pop/ack_record.h"
-#include "broker/pop/open_checkpoints.h"
+#include "broker/pop_records/open_checkpoints.h"
 #include "broker/saved/saved_file.h"
 #include "broker/topic/topic_manager.h"
 #include "message/multi_dispatch.h"

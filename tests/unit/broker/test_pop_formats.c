@@ -7,8 +7,8 @@
 
 #include "broker/broker_int.h"
 #include "broker/loop/wait_list.h"
-#include "broker/pop/open_checkpoints.h"
 #include "broker/pop/pop_queue.h"
+#include "broker/pop_records/open_checkpoints.h"
 #include "broker/pop_records/pop_order.h"
 #include "model/assignment.h"
 #include "serve/remoting/consume/pop_ack_body.h"

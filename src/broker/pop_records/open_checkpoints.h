@@ -3,8 +3,8 @@
  * messages are delivered again, and by their position in the revive log. The struct owns copies of the checkpoints. It
  * has no lock: only one thread at a time may use it.
  */
-#ifndef CROCKET_BROKER_POP_OPEN_CHECKPOINTS_H
-#define CROCKET_BROKER_POP_OPEN_CHECKPOINTS_H
+#ifndef CROCKET_BROKER_POP_RECORDS_OPEN_CHECKPOINTS_H
+#define CROCKET_BROKER_POP_RECORDS_OPEN_CHECKPOINTS_H
 
 #include "base/due_wheel.h"
 #include "base/list.h"

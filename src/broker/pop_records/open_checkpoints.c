@@ -3,7 +3,7 @@
  * delivered again. The acknowledgement of its last message closes a checkpoint; acknowledgements without an open
  * checkpoint are ignored.
  */
-#include "broker/pop/open_checkpoints.h"
+#include "broker/pop_records/open_checkpoints.h"
 
 #include <limits.h>
 #include <stdlib.h>
