@@ -95,6 +95,12 @@ int64_t clean_share_capacity(const struct clean_rules *rules, const struct clean
     return (int64_t)((double)state->share * rules->share_forcibly);
 }
 
+int64_t clean_unused(const struct clean_rules *rules, const struct clean_state *state)
+{
+    int64_t kept_free = (int64_t)((double)state->total * (1 - disk_limit_refuses(rules->warning_percent)));
+    return state->usable - kept_free - state->file_size;
+}
+
 static bool may_refuse(int64_t stored, int64_t capacity, bool all_wait)
 {
     return room_may_refuse(stored, capacity - (all_wait ? stored : 0));

@@ -64,6 +64,8 @@ int64_t clean_headroom(const struct clean_rules *rules, const struct clean_state
 /* These return the bytes that protected messages may take of the disk, and of the broker's share (room_rule.h). */
 int64_t clean_capacity(const struct clean_rules *rules, const struct clean_state *state);
 int64_t clean_share_capacity(const struct clean_rules *rules, const struct clean_state *state);
+/* Returns the bytes that can be written before a new log file might get all sends refused; less than 0 if one would. */
+int64_t clean_unused(const struct clean_rules *rules, const struct clean_state *state);
 /* Returns whether so much is stored that a topic may have to be refused in the next seconds. all_wait: even if that takes a
  * log full of waiting messages. */
 bool clean_may_refuse(const struct clean_rules *rules, const struct clean_state *state, bool all_wait);

@@ -82,7 +82,7 @@ static struct room_verdict judge_with(struct disk_member *own, struct census *c,
     bool is_whole = join_censuses(&all, own->disk);
     int64_t in_share = room_in_share(&own->census, rules, state);
     const struct room_disk disk = {state->size, clean_capacity(rules, state), all.spare,
-                                   min_i64(in_share, clean_disk_replica_room(own))};
+                                   min_i64(in_share, clean_disk_replica_room(own)), clean_unused(rules, state)};
     if (!judge(&all, &disk, &v) || !is_whole) {
         v.is_exhausted = false;
         v.keeps_small = true;

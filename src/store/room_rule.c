@@ -11,6 +11,8 @@ enum {
     ALL_SMALL_TOPICS = 5,
     WORTH_DELETING_PARTS = 200, /* to copy a whole log for less than one of so many parts of the disk makes no room */
     HARMLESS_PARTS = 500,       /* a topic with less than one of so many parts is refused only with all others */
+    RETRY_PARTS = 4,            /* of what is left; several brokers share it, and the count lags */
+    LEAST_RETRY_PARTS = 100000, /* of the disk: enough for the usual failures of a consumer that drains its backlog */
 };
 
 static int64_t stored_of(const struct holding *t)
@@ -50,6 +52,13 @@ static bool is_too_large(int64_t bytes, int64_t room, const struct room_disk *di
     return takes_too_much(bytes, room) && bytes > disk->size / HARMLESS_PARTS;
 }
 
+/* Retries may take half of the room that was left when their topic was refused. The rest is for the other topics. */
+static int64_t retry_room_of(const struct holding *t, int64_t own_room, const struct room_disk *disk)
+{
+    int64_t left = (own_room - holding_owed(t) / ROOM_FACTOR / 2) / RETRY_PARTS;
+    return min_i64(max_i64(left, disk->size / LEAST_RETRY_PARTS), disk->unused / RETRY_PARTS);
+}
+
 bool room_may_refuse(int64_t stored, int64_t capacity)
 {
     return takes_too_much(stored, capacity - stored);
@@ -74,6 +83,7 @@ struct room_verdict room_judge(struct holding **topics, size_t n, const struct r
         int64_t of_others = room > 0 ? owed - holding_owed(t) : 0;
         t->is_refused = is_too_large(holding_owed(t), own_room, disk) ||
                         is_too_large(holding_protected(t), own_room + of_others, disk);
+        t->retry_room = retry_room_of(t, own_room, disk);
         v.is_near |= takes_too_much(holding_protected(t), own_room / 2);
     }
 

@@ -7,6 +7,7 @@
  * its own retention count too, but as long as any room is left, the backlogs of other topics do not count against them.
  *
  * A topic's waiting messages take its room twice, because their delivery writes them again before the first copy can go.
+ * So does a retry. Consumers that fail on a whole backlog would double it, so a refused topic's retries are rationed.
  */
 #ifndef CROCKET_STORE_ROOM_RULE_H
 #define CROCKET_STORE_ROOM_RULE_H
@@ -33,6 +34,8 @@ struct holding {
     /* The results. */
     bool is_small; /* its read messages are copied too, while there is room */
     bool is_refused;
+    int64_t
+        retry_room; /* what its retries and dead letters may take of one log until the next verdict, if it is refused */
 };
 
 static inline int64_t holding_owed(const struct holding *t)
@@ -51,6 +54,7 @@ struct room_disk {
     int64_t capacity;   /* what messages may take: the limit of the disk, less other files */
     int64_t spare;      /* in closed log files and copies, and wanted by nobody */
     int64_t other_room; /* the least room of the replicas in sync and of the broker's share, or ROOM_UNLIMITED */
+    int64_t unused;     /* until the disk is about to refuse all sends; it may be negative */
 };
 
 struct room_verdict {

@@ -11,8 +11,17 @@
 #include "os/thread.h"
 
 #include <stdlib.h>
+#include <string.h>
 
-enum { LOG_EVERY_MS = 60000 }; /* a refusal can last for days, and the server's log may be on the full disk */
+enum {
+    LOG_EVERY_MS = 60000, /* a refusal can last for days, and the server's log may be on the full disk */
+    EXTRA_RETRY_MS = 900, /* a little less than the pace at which pops are tried again */
+};
+
+struct topic_refusal {
+    _Atomic int64_t retry_room;
+    char text[];
+};
 
 struct refused_topics *refused_topics_new(void)
 {
@@ -26,7 +35,7 @@ void refused_topics_free(struct refused_topics *r)
 {
     if (r == NULL)
         return;
-    map_free(&r->texts, free);
+    map_free(&r->topics, free);
     pthread_rwlock_destroy(&r->lock);
     free(r);
 }
@@ -35,8 +44,27 @@ void refused_topics_free(struct refused_topics *r)
 bool refused_topics_check(struct refused_topics *r, struct str topic, struct refusal *no)
 {
     pthread_rwlock_rdlock(&r->lock);
-    const char *text = map_get(&r->texts, topic);
-    bool admits = text == NULL || refuse(no, REFUSED_SERVICE_NOT_AVAILABLE, "%s", text);
+    const struct topic_refusal *t = map_get(&r->topics, topic);
+    bool admits = t == NULL || refuse(no, REFUSED_SERVICE_NOT_AVAILABLE, "%s", t->text);
+    pthread_rwlock_unlock(&r->lock);
+    return admits;
+}
+
+static bool takes_extra_retry(struct refused_topics *r)
+{
+    int64_t now = clock_mono_ms(), next = atomic_load(&r->next_retry_ms);
+    return now >= next && atomic_compare_exchange_strong(&r->next_retry_ms, &next, now + EXTRA_RETRY_MS);
+}
+
+bool refused_topics_admit_retry(struct refused_topics *r, struct str topic, size_t bytes, struct refusal *no)
+{
+    if (!atomic_load_explicit(&r->any, memory_order_relaxed))
+        return true;
+    pthread_rwlock_rdlock(&r->lock);
+    struct topic_refusal *t = map_get(&r->topics, topic);
+    bool admits = t == NULL || atomic_fetch_sub(&t->retry_room, (int64_t)bytes) > 0 || takes_extra_retry(r) ||
+                  refuse(no, REFUSED_SERVICE_NOT_AVAILABLE,
+                         "the retries of topic %.*s wait until the disk has room for them: try again", STR_ARG(topic));
     pthread_rwlock_unlock(&r->lock);
     return admits;
 }
@@ -78,11 +106,12 @@ static void add_claim(void *search, const struct claim *c)
         h->unread += messages;
 }
 
-/* Returns the group of a topic that has most unread messages there; the null string if none has any. */
+/* Returns the group of a topic that has most unread messages there; the null string if it has no group. Even one without any
+ * is named, since its backlog may be on another broker of the disk, and the alternative is the advice to purge. */
 static struct str most_unread(const struct map *groups)
 {
     struct str name = STR_NULL;
-    int64_t most = 0;
+    int64_t most = -1;
     for (struct map_slot *slot = NULL; groups && (slot = map_next(groups, slot));) {
         const struct held_messages *h = slot->value;
         if (h->unread > most) {
@@ -169,6 +198,17 @@ static bool may_be_refused(struct str topic)
     return !topic_is_derived(topic) && !str_starts(topic, STR_LIT(SYSTEM_TOPIC_PREFIX));
 }
 
+/* Returns NULL when out of memory. */
+static struct topic_refusal *new_refusal(const struct buf *text, int64_t retry_room)
+{
+    struct topic_refusal *t = buf_ok(text) ? calloc(1, sizeof *t + text->len + 1) : NULL;
+    if (t == NULL)
+        return NULL;
+    t->retry_room = retry_room;
+    memcpy(t->text, text->data, text->len);
+    return t;
+}
+
 /* Makes the texts of all topics. Returns that of the largest one; NULL: there is none. */
 static const char *explain_all(struct broker *b, const struct refused_topic *topics, size_t n, struct map *texts)
 {
@@ -186,12 +226,12 @@ static const char *explain_all(struct broker *b, const struct refused_topic *top
             continue;
         buf_clear(&text);
         explain(&text, t, &s);
-        char *own = buf_ok(&text) ? str_dupz(buf_str(&text)) : NULL;
+        struct topic_refusal *own = new_refusal(&text, t->has->retry_room);
         if (own == NULL || !map_put(texts, t->name, own, NULL)) {
             free(own);
         } else if (holding_protected(t->has) > largest) {
             largest = holding_protected(t->has);
-            of_largest = own;
+            of_largest = own->text;
         }
     }
     buf_free(&text);
@@ -216,8 +256,8 @@ void refused_topics_set(void *broker, const struct refused_topic *topics, size_t
         r->next_log_ms = clock_mono_ms() + LOG_EVERY_MS;
     }
     pthread_rwlock_wrlock(&r->lock);
-    struct map before = r->texts;
-    r->texts = texts;
+    struct map before = r->topics;
+    r->topics = texts;
     r->any = texts.count > 0;
     pthread_rwlock_unlock(&r->lock);
     map_free(&before, free);

@@ -11,6 +11,7 @@
 #include "broker/send/refused_topics.h"
 #include "broker/topic/queue_owner.h"
 #include "message/multi_dispatch.h"
+#include "message/topic_names.h"
 
 __attribute__((flatten)) void send_look(struct str text, struct send_seen *s)
 {
@@ -213,6 +214,17 @@ bool send_to_queue(struct broker_loop *bl, const struct caller *c, const struct 
            (a->batch ? send_batch : send_one)(bl, c, a, t, queue_id, op, no);
 }
 
+/* A consumer whose request for a retry has failed sends the message to its group's topic instead. */
+static bool disk_admits(struct broker *b, const struct topic *t, const struct send_args *a, struct refusal *no)
+{
+    if (__builtin_expect(!atomic_load_explicit(&b->refused->any, memory_order_relaxed), 1))
+        return true;
+    if (!topic_is_derived(t->name))
+        return refused_topics_admit(b->refused, t->name, no);
+    const struct str origin = msg_property(a->properties, STR_LIT(MSG_PROP_RETRY_TOPIC));
+    return origin.len == 0 || refused_topics_admit_retry(b->refused, origin, a->body.len + a->properties.len, no);
+}
+
 bool send_start(struct broker_loop *bl, const struct caller *c, const struct send_args *a, struct send_op *op,
                 struct refusal *no)
 {
@@ -228,7 +240,7 @@ bool send_start(struct broker_loop *bl, const struct caller *c, const struct sen
     };
     struct topic *t = broker_loop_topic(bl, a->topic);
     if (!send_check_broker(bl->broker, t, no) || !queue_owner(bl->broker, t, &query, &op->at, no) ||
-        (t = send_check_topic(bl->broker, t, a, no)) == NULL || !refused_topics_admit(bl->broker->refused, t->name, no))
+        (t = send_check_topic(bl->broker, t, a, no)) == NULL || !disk_admits(bl->broker, t, a, no))
         return false;
     return __builtin_expect(op->at.is_mapped, 0) ? send_to_place(bl, c, a, t, op, no)
                                                  : send_to_queue(bl, c, a, t, a->queue.id, op, no);

@@ -25,6 +25,7 @@
 #include "broker/loop/put.h"
 #include "broker/pop/pop.h"
 #include "broker/schedule/schedule.h"
+#include "broker/send/refused_topics.h"
 #include "broker/send/send_int.h"
 #include "broker/timer/timer.h"
 #include "broker/topic/topic_manager.h"
@@ -131,6 +132,10 @@ static bool put_again(struct broker *b, const struct send_back_args *a, const st
     struct put_result r;
     struct msg m = *old;
     int used_level;
+    const struct topic *named = put_origin(b, NULL, old->properties);
+    const struct str origin = named ? named->name : old->topic;
+    if (!refused_topics_admit_retry(b->refused, pop_normal_topic(origin, a->group), msg_record_size(old), no))
+        return false;
     next_properties(&props, old, delay.level);
     add_reason(b, a, old, &props);
     m.properties = buf_str(&props);
@@ -148,8 +153,6 @@ static bool put_again(struct broker *b, const struct send_back_args *a, const st
     buf_free(&delayed);
     if (status != PUT_OK)
         return refuse(no, REFUSED_SYSTEM_ERROR, "%s", status_name(status));
-    const struct topic *named = put_origin(b, NULL, old->properties);
-    struct str origin = named ? named->name : old->topic;
     if (t->dlq)
         put_count_dead_letter(b, t, origin);
     /* After a success the consumer moves its offset past the message, so the next master must have this copy. */

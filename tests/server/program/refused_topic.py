@@ -4,7 +4,10 @@
 # test refused_forgotten: forgotten
 # test refused_delayed: delayed
 # test refused_retention: retention
+# test refused_failing_pulls: failing_pulls
+# test refused_failing_pops: failing_pops
 
+import contextlib
 import itertools
 import json
 import os
@@ -15,6 +18,7 @@ import uuid
 
 from harness.machines import run, until
 from harness.protocols import Refused, frames, now_ms
+from harness.protocols.grpc import Grpc
 from harness.protocols.remoting import ACK, POP, SEND, Remoting
 from harness.servers import NAMES, crocket, servers
 
@@ -137,6 +141,58 @@ def dead_letters():
     command = flood("the dead letters of group stats fill the disk.*: crocket purge topic %DLQ%stats", fail)
     assert read("%DLQ%stats", "TOOLS_CONSUMER") == sent
     crocket(command)
+    resumes()
+
+
+def others_go_on(fail, seconds):
+    """A consumer fails on the whole backlog for some seconds."""
+    end = time.monotonic() + seconds
+    while time.monotonic() < end:
+        fail()
+        assert not (failure := offer("orders")), failure
+        read("orders", "shop")
+        time.sleep(0.1)
+
+
+def failing_pulls():
+    client.send("clicks", "first")
+    assert read("clicks", "stats")
+    flood("group stats holds most")
+    unanswered = []
+    while some := list(client.consume("clicks", "peek")):  # the offset of stats stays, as until its client commits
+        unanswered += some
+
+    def fail():
+        with contextlib.suppress(Refused):
+            while unanswered:
+                client.send_back(unanswered[-1], "stats", -1)
+                unanswered.pop()
+
+    others_go_on(fail, seconds=3)
+    assert 0 < len(read("%DLQ%stats", "TOOLS_CONSUMER")) < len(sent) / 4
+    assert "wait until the disk has room" in "".join(offer("%RETRY%stats", RETRY_TOPIC="clicks") for _ in range(50))
+    assert read("clicks", "stats") == sent
+    resumes()
+
+
+def failing_pops():
+    flood("unread messages fill the disk")
+    consumer, got = Grpc(NAMES), set()
+
+    def fail():
+        return list(consumer.receive("clicks", "pops", 10, most=8))
+
+    def has_got(count):
+        got.update(message.body.rstrip() for message in consumer.consume("clicks", "pops"))
+        return len(got) >= count
+
+    while fail():
+        pass
+    others_go_on(fail, seconds=14)
+    until(lambda: has_got(len(sent) // 8), 120, "a mended consumer drains the backlog")
+    run("mount", "-o", f"remount,size={4 * DISK}", "data")  # the rations of so small a disk would take minutes
+    until(lambda: has_got(len(sent)), 60, "it gets all")
+    assert got == sent
     resumes()
 
 
