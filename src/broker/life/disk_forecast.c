@@ -8,7 +8,7 @@
 #include "broker/broker_int.h"
 #include "broker/counts/health.h"
 #include "broker/counts/own_troubles.h"
-#include "broker/send/refused_topics.h"
+#include "broker/ha/refused_topics.h"
 #include "message/topic_names.h"
 #include "model/disk_limits.h"
 #include "os/fs.h"

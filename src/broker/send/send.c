@@ -7,8 +7,8 @@
 #include "broker/send/send_int.h"
 
 #include "base/javahash.h"
+#include "broker/ha/refused_topics.h"
 #include "broker/lite/lite.h"
-#include "broker/send/refused_topics.h"
 #include "broker/topic/queue_owner.h"
 #include "message/multi_dispatch.h"
 #include "message/topic_names.h"

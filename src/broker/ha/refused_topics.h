@@ -5,8 +5,8 @@
  *
  * Threads: any.
  */
-#ifndef CROCKET_BROKER_SEND_REFUSED_TOPICS_H
-#define CROCKET_BROKER_SEND_REFUSED_TOPICS_H
+#ifndef CROCKET_BROKER_HA_REFUSED_TOPICS_H
+#define CROCKET_BROKER_HA_REFUSED_TOPICS_H
 
 #include "base/map.h"
 #include "model/refusal.h"

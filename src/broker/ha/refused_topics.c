@@ -1,4 +1,4 @@
-#include "broker/send/refused_topics.h"
+#include "broker/ha/refused_topics.h"
 
 #include "base/log.h"
 #include "base/map_value.h"
