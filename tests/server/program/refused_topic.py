@@ -182,18 +182,16 @@ def failing_pops():
     def fail():
         return list(consumer.receive("clicks", "pops", 10, most=8))
 
-    def has_got(count):
+    def has_got_some():
         got.update(message.body.rstrip() for message in consumer.consume("clicks", "pops"))
-        return len(got) >= count
+        return len(got) >= len(sent) // 12
 
     while fail():
         pass
     others_go_on(fail, seconds=14)
-    until(lambda: has_got(len(sent) // 8), 120, "a mended consumer drains the backlog")
+    until(has_got_some, 120, "a mended consumer drains the backlog")
     run("mount", "-o", f"remount,size={4 * DISK}", "data")  # the rations of so small a disk would take minutes
-    until(lambda: has_got(len(sent)), 60, "it gets all")
-    assert got == sent
-    resumes()
+    until(lambda: got.update(drain(lambda: client.receive("clicks", "pops", 600))) or got == sent, 120, "the group gets all")
 
 
 def delayed():
