@@ -10,8 +10,9 @@ static const struct {
 } kinds[REMAINS_KINDS] = {
     [REMAINS_GIVEN_UP] = {"givenUp", "transactions that it has given up",
                           "Start their producers and run recheckTransactions, or add --" DISCARD_RETAINED},
-    [REMAINS_RETAINED] = {"retained", "dead letters or messages within their topic's own retention",
-                          "Wait so long, resend dead letters with resendDeadLetters, or add --" DISCARD_RETAINED},
+    [REMAINS_RETAINED] =
+        {"retained", "dead letters or messages within their topic's own retention",
+         "Resend dead letters with resendDeadLetters and let the others expire, or add --" DISCARD_RETAINED},
     [REMAINS_BROADCAST] = {"broadcast", "messages that a broadcasting consumer may not have read",
                            "Add --accept-risks once the consumers keep up"},
     [REMAINS_READ] = {"read", "read messages within their retention",

@@ -5,6 +5,9 @@
 #include "client/route.h"
 #include "model/topic_list.h"
 
+#define RMQ_CLOSED_KEY   "startAcceptSendRequestTimeStamp" /* the setting that closes a broker, and its value then */
+#define RMQ_CLOSED_VALUE "253402214400000"
+
 /* Returns the broker's runtime information: version, rates, disk usage ... */
 int rmq_runtime_info(struct rmq_client *c, const char *address, struct kv_table *out, struct err *err);
 /* Takes a broker out of the SDKs' lists. *longest_ms: age of the oldest delivery that it renews, or 0; -1 if it is in no list. */

@@ -102,6 +102,13 @@ static int keep_named(struct plan *p, struct str names, struct err *err)
     return 0;
 }
 
+/* It would refuse the topic's messages, and its server may stop at any time. */
+static bool is_drained(struct plan *p, const struct plan_master *m)
+{
+    return p->planner->masters.count > 1 &&
+           str_eqz(planner_config(p->planner, (size_t)(m - p->masters), RMQ_CLOSED_KEY), RMQ_CLOSED_VALUE);
+}
+
 /* ---- for the planner ---- */
 
 int topic_plan_choose_shards(struct plan *p, struct err *err)
@@ -111,7 +118,7 @@ int topic_plan_choose_shards(struct plan *p, struct err *err)
     if (read_shards(p->planner, err))
         return -1;
     PLAN_TARGETS(m, p)
-        m->is_target = shard_of(p, m)->state == SHARD_ACTIVE;
+        m->is_target = shard_of(p, m)->state == SHARD_ACTIVE && !is_drained(p, m);
     /* The keys of a compaction topic cannot move, so it would keep any other shard in the cluster for good. */
     if (str_eqz(SETTING(&p->wanted, "cleanup.policy"), "COMPACTION") && p->planner->shards.count) {
         if (p->shards.len && !str_eqz(p->shards, FIRST_SHARD))

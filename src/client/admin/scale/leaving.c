@@ -154,6 +154,20 @@ static int check_empty(struct rmq_client *c, const struct rmq_broker *master, st
     return kind == REMAINS_KINDS ? 0 : rmq_remains_fail(master->name, &r.counts, kind, err);
 }
 
+static bool is_closed(struct rmq_client *c, const char *master)
+{
+    struct kv_table state;
+    return rmq_runtime_info(c, master, &state, IGNORED) == 0 &&
+           str_eqz(kv_table_get(&state, STR_LIT(RMQ_CLOSED_KEY)), RMQ_CLOSED_VALUE);
+}
+
+static bool is_read_only(struct rmq_client *c, const char *master)
+{
+    struct str config;
+    return rmq_broker_config(c, master, &config, IGNORED) == 0 &&
+           str_eqz(rmq_config_value(config, "brokerPermission"), "4");
+}
+
 /* It is closed only for a count that is likely to be the last, because its consumers send their retries there. Without the write
  * permission it is in no producer's route. */
 int rmq_retire_broker(struct rmq_client *c, const struct rmq_broker *master, struct remains_consent consent,
@@ -164,20 +178,18 @@ int rmq_retire_broker(struct rmq_client *c, const struct rmq_broker *master, str
         set_key(c, master->name, RMQ_CLOSED_KEY, RMQ_CLOSED_VALUE, err) == 0 &&
         rmq_let_go(c, &(struct rmq_brokers){&one, 1}, consent, err) == 0)
         return set_key(c, master->name, "brokerPermission", "4", err);
-    /* An interrupted command may have closed it, too. If this fails, the next run opens it. */
-    if (rmq_is_retired(c, master->address))
+    /* An interrupted command may have closed it, too. If this fails, the next run opens it. One that an earlier run has let go
+     * stays closed, since its server may be about to stop. */
+    if (is_closed(c, master->address) && !is_read_only(c, master->address))
         (void)set_key(c, master->name, RMQ_CLOSED_KEY, "0", IGNORED);
     return -1;
 }
 
 bool rmq_is_retired(struct rmq_client *c, const char *master)
 {
-    struct kv_table state;
-    return rmq_runtime_info(c, master, &state, IGNORED) == 0 &&
-           str_eqz(kv_table_get(&state, STR_LIT(RMQ_CLOSED_KEY)), RMQ_CLOSED_VALUE);
+    return is_closed(c, master) || is_read_only(c, master);
 }
 
-/* In this order, so that it counts as retired until both are set. */
 int rmq_open_again(struct rmq_client *c, struct str name, struct err *err)
 {
     return set_key(c, name, "brokerPermission", "6", err) || set_key(c, name, RMQ_CLOSED_KEY, "0", err) ? -1 : 0;

@@ -5,11 +5,9 @@
 #ifndef CROCKET_CLIENT_ADMIN_SCALE_LEAVING_H
 #define CROCKET_CLIENT_ADMIN_SCALE_LEAVING_H
 
+#include "client/admin/broker.h"
 #include "client/route.h"
 #include "model/remains.h"
-
-#define RMQ_CLOSED_KEY   "startAcceptSendRequestTimeStamp" /* the setting that closes a broker, and its value then */
-#define RMQ_CLOSED_VALUE "253402214400000"
 
 struct rmq_remains {
     struct remains counts;
@@ -28,7 +26,7 @@ int rmq_let_go(struct rmq_client *c, const struct rmq_brokers *closed, struct re
 
 /* Fails with EBUSY if topics still need the broker: those created during a drain, static ones, and paused ones. */
 int rmq_check_no_topics(struct rmq_client *c, const struct rmq_broker *master, struct err *err);
-/* Closes a drained replica group, and lets it go. If anything holds it, it fails, and the group is open. */
+/* Closes a drained replica group, and lets it go. If anything holds it, it fails, and the group is as open as before. */
 int rmq_retire_broker(struct rmq_client *c, const struct rmq_broker *master, struct remains_consent consent,
                       struct err *err);
 bool rmq_is_retired(struct rmq_client *c, const char *master); /* false if the broker does not tell */
