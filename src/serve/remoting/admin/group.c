@@ -102,7 +102,8 @@ static bool list_groups(struct rem_request *rq, struct group_config_wrapper *out
     if (!body_read_texts(rq->arena, json_get(body, "groups"), &s.names, &s.count))
         return refuse(no, REFUSED_SYSTEM_ERROR, "out of memory for the group list");
     /* A name that is given many times must not multiply the response. */
-    qsort(s.names, s.count, sizeof *s.names, str_order);
+    if (s.count)
+        qsort(s.names, s.count, sizeof *s.names, str_order);
     size_t distinct = 0;
     for (size_t i = 0; i < s.count; i++)
         if (s.names[i].len && (distinct == 0 || !str_eq(s.names[distinct - 1], s.names[i])))
