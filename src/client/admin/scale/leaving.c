@@ -4,6 +4,7 @@
 #include "client/admin/broker.h"
 #include "client/admin/scale/scale.h"
 #include "client/client_int.h"
+#include "client/members.h"
 #include "model/json_fields.h"
 #include "wire/remoting/headers/headers_admin.h"
 
@@ -124,6 +125,22 @@ int rmq_check_no_topics(struct rmq_client *c, const struct rmq_broker *master, s
                    STR_ARG(master->name), count, STR_ARG(first));
 }
 
+/* Nothing copies these settings later. A replica that has missed them would undo the change when it becomes master. */
+static int check_all_run(struct rmq_client *c, struct str name, struct err *err)
+{
+    struct rmq_members members;
+    if (rmq_members(c, NULL, &members, err))
+        return -1;
+    const struct rmq_member_group *g = rmq_member_group(&members, name);
+    for (size_t i = 0; g && i < g->replica_count; i++)
+        if (g->replicas[i].presence != RMQ_PRESENT)
+            return err_set(err, EAGAIN,
+                           "%.*s can be closed or opened only while all its replicas run: start the one at %s or, if "
+                           "it is gone for good, run cleanGoneBrokers -m with its host",
+                           STR_ARG(name), g->replicas[i].address);
+    return 0;
+}
+
 /* Sets a key on all running replicas, so that it holds after a failover. */
 static int set_key(struct rmq_client *c, struct str name, const char *key, const char *value, struct err *err)
 {
@@ -174,7 +191,7 @@ int rmq_retire_broker(struct rmq_client *c, const struct rmq_broker *master, str
                       struct err *err)
 {
     struct rmq_broker one = *master;
-    if (check_empty(c, master, consent, err) == 0 &&
+    if (check_empty(c, master, consent, err) == 0 && check_all_run(c, master->name, err) == 0 &&
         set_key(c, master->name, RMQ_CLOSED_KEY, RMQ_CLOSED_VALUE, err) == 0 &&
         rmq_let_go(c, &(struct rmq_brokers){&one, 1}, consent, err) == 0)
         return set_key(c, master->name, "brokerPermission", "4", err);
@@ -192,5 +209,7 @@ bool rmq_is_retired(struct rmq_client *c, const char *master)
 
 int rmq_open_again(struct rmq_client *c, struct str name, struct err *err)
 {
+    if (check_all_run(c, name, err))
+        return -1;
     return set_key(c, name, "brokerPermission", "6", err) || set_key(c, name, RMQ_CLOSED_KEY, "0", err) ? -1 : 0;
 }
