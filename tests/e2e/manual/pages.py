@@ -11,6 +11,7 @@ from __future__ import annotations
 import os
 import re
 import shlex
+import shutil
 import subprocess
 import sys
 from pathlib import Path
@@ -102,7 +103,10 @@ def run(page: str, work: Path) -> bool:
     world = ["unshare", *user, "-n", "-m", "-p", "-f", "--kill-child", "sh", str(Path(__file__).parent / "world.sh")]
     result = subprocess.run([*world, str(root), str(TOP), sys.base_prefix, "/begin"], stdin=subprocess.DEVNULL, timeout=900)
     print(f"{sum(map(bool, lines))} lines with commands")
-    return result.returncode == 0 and (root / "ended").exists()
+    if result.returncode != 0 or not (root / "ended").exists():
+        return False
+    shutil.rmtree(root)  # each server reserves 2 GiB for its commit log, so all pages together can fill a disk
+    return True
 
 
 def pages(which: str) -> list[str]:
