@@ -75,7 +75,7 @@ run_test() {
 }
 
 # The lines of a test's output that say why it has failed.
-FAILURE_LINES='^\[ +(ERROR|LINE|FAILED) +\]|: error: |^(ERROR|WARNING|SUMMARY|dev|e2e|judge|missed|\w+Error): | ends by SIG|^seed |^ *FAIL|WRONG'
+FAILURE_LINES='^\[ +(ERROR|LINE|FAILED) +\]|: error: |^(ERROR|WARNING|SUMMARY|dev|e2e|judge|missed|[a-z_.]*\w+(Error|Expired)|harness\.[A-Za-z_.]+): |^AssertionError$|^  File .*/tests/server/| ends by SIG|^seed |^ *FAIL|WRONG'
 
 # count_test NAME LOG COMMAND...: runs and counts a test that is not one of ctest.
 count_test() {
