@@ -35,6 +35,11 @@ def await_logs(*folders):
     until(lambda: all(Path(folder, "clusterId").exists() for folder in folders), START_S, f"{folders} have joined")
 
 
+def know_their_cluster(*folders):
+    """The brokers of 0.3.0 write its id into their identity some time after they have got their number."""
+    return [file.read_text().count("#") for folder in folders for file in Path(folder).glob("*/brokerIdentity")] == [3] * 3 * len(folders)
+
+
 start({1: 1, 2: 2, 3: 3}, OLDER)
 await_replicas((1, 2, 3))
 crocket("create topic orders")
@@ -85,11 +90,12 @@ stop()
 for number in 2, 3:
     start_disk(10 + number, number, (2, 3, 11), program=OLDER)
 await_logs(*(f"data1{number}/controller/n{number - 2}" for number in (2, 3)))
-until(lambda: all(file.read_text().count("#") == 3 for file in Path().glob("data1[23]/*/brokerIdentity")) and in_sync(asked=2) == 4, START_S, "they work")
+until(lambda: know_their_cluster("data12", "data13") and in_sync(asked=2) == 4, START_S, "they work")
 stop()
 CORRECTED = {1: 11, 2: 12, 3: 13}
 start(CORRECTED, OLDER)
 await_logs("data11/controller/n0", "data12/controller/n1", "data13/controller/n2")
+until(lambda: know_their_cluster("data11"), START_S, "the brokers of the third belong to the other cluster")
 start(CORRECTED, CROCKET)
 will_say("the machine 127.0.0.1 has the data of another cluster", "doctor")
 servers[1].end()
