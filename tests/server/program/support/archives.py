@@ -44,7 +44,11 @@ def start(kind, **more):
     else:
         os.environ["NAMESRV_ADDR"] = NAMES
         servers.start(1, "server --data data1", **KEYS, brokerName="broker-a", **more)
-    return Remoting(os.environ["NAMESRV_ADDR"])
+    client = Remoting(os.environ["NAMESRV_ADDR"])
+    # The controllers of an archive call all replicas in sync before any of them is master.
+    for address in client.name_servers:
+        until(lambda address=address: len(Remoting(address).masters()) == len(client.name_servers), START_S, f"{address} knows all masters")
+    return client
 
 
 def bodies(messages):
