@@ -92,8 +92,12 @@ class Application:
         self.row, self.log, self.reader = row, Path(folder, "log"), threading.Thread(target=self.read, daemon=True)
         self.reader.start()
 
+    def has_ended(self):
+        """The threads of Java's client keep a program alive whose main thread has failed."""
+        return not self.reader.is_alive() or (self.log.exists() and 'Exception in thread "main"' in self.log.read_text())
+
     def await_ready(self):
-        until(lambda: self.is_ready or not self.reader.is_alive(), 120, f"{self.row} starts")
+        until(lambda: self.is_ready or self.has_ended(), 120, f"{self.row} starts")
         if self.is_ready:
             return
         said = self.log.read_text()
