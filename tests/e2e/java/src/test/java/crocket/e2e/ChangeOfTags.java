@@ -26,11 +26,6 @@ class ChangeOfTags extends ClientTest {
         return consumer;
     }
 
-    private static int owned(DefaultMQPushConsumer consumer, String topic) {
-        return (int) consumer.getDefaultMQPushConsumerImpl().getRebalanceImpl().getProcessQueueTable().keySet().stream()
-                .filter(queue -> queue.getTopic().equals(topic)).count();
-    }
-
     /** The member with both tags has to get all messages, also those of the other one's queues. */
     private void deploy(boolean addsTag) throws Exception {
         String topic = newTopic(QUEUES);

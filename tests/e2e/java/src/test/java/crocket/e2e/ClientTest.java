@@ -251,6 +251,12 @@ abstract class ClientTest {
         return 0;
     }
 
+    /** The number of the topic's queues that the consumer has taken. It learns of a new member some time after the broker. */
+    static int owned(DefaultMQPushConsumer consumer, String topic) {
+        return (int) consumer.getDefaultMQPushConsumerImpl().getRebalanceImpl().getProcessQueueTable().keySet().stream()
+                .filter(queue -> queue.getTopic().equals(topic)).count();
+    }
+
     /** How many dead letters the group has by now. */
     static long deadLetters(String group) {
         try {

@@ -355,6 +355,7 @@ class PopTest extends ClientTest {
         String group = newGroup();
         admin().setMessageRequestMode(pops.broker, topic, group, MessageRequestMode.PULL, 0, 10_000);
         Received received = new Received();
+        List<DefaultMQPushConsumer> consumers = new ArrayList<>();
         for (int i = 0; i < 2; i++) {
             DefaultMQPushConsumer consumer = newPushConsumer(group);
             consumer.setInstanceName(unique("member"));
@@ -365,6 +366,7 @@ class PopTest extends ClientTest {
                 return ConsumeConcurrentlyStatus.CONSUME_SUCCESS;
             });
             consumer.start();
+            consumers.add(consumer);
         }
         eventually("two members", () -> members(group) == 2);
         List<String> ids = new ArrayList<>();
@@ -374,6 +376,7 @@ class PopTest extends ClientTest {
         assertEquals(List.of("2 PULL", "3 PULL"), assigned(topic, group, ids.get(1), "AVG"));
         assertEquals(List.of("1 PULL", "3 PULL"), assigned(topic, group, ids.get(1), "AVG_BY_CIRCLE"));
         assertEquals(List.of(), assigned(topic, group, "somebody else", "AVG"));
+        eventually("two queues each", () -> consumers.stream().allMatch(consumer -> owned(consumer, topic) == 2));
         received.expectExactly(sendNumbered(topic, 4, "divided", 40));
         for (MessageExt message : received.snapshot()) {
             assertNull(PopRequests.handle(message), "a message that was popped");

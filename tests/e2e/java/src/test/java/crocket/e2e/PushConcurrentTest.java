@@ -98,10 +98,7 @@ class PushConcurrentTest extends ClientTest {
         DefaultMQPushConsumer one = start(group, topic, first);
         DefaultMQPushConsumer two = start(group, topic, second);
         eventually("two members in the group", () -> members(group) == 2);
-        eventually("two queues each", () -> one.getDefaultMQPushConsumerImpl().getRebalanceImpl().getProcessQueueTable().keySet().stream()
-            .filter(queue -> queue.getTopic().equals(topic)).count() == 2
-            && two.getDefaultMQPushConsumerImpl().getRebalanceImpl().getProcessQueueTable().keySet().stream()
-            .filter(queue -> queue.getTopic().equals(topic)).count() == 2);
+        eventually("two queues each", () -> owned(one, topic) == 2 && owned(two, topic) == 2);
 
         List<String> bodies = sendNumbered(topic, 4, "shared", 200);
         eventually("200 messages at both", () -> first.count() + second.count() >= 200);
