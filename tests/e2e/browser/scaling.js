@@ -67,7 +67,8 @@ async function main() {
     const page = await browser.newPage();
     page.on("pageerror", (error) => assert.fail(String(error)));
     await page.evaluateOnNewDocument(() => {
-      const begin = Date.now();
+      sessionStorage.begin ??= Date.now(); // a reload must not put the clock back
+      const begin = Number(sessionStorage.begin);
       const now = Date.now;
       Date.now = () => begin + (now() - begin) * 10;
       localStorage.setItem("language", "en");

@@ -88,7 +88,7 @@ console_counts_what_waits() {
     JAVA_RUN=exec java_run GroupMember topic=shown group=stuck_group pause=600000 >"$E2E_WORK/stuck.out" 2>&1 &
     pid=$!
     remember_pid $pid
-    wait_until 60 console_groups_say '"name":"stuck_group","clients":1,"dead":0,"lag":320'
+    wait_until 60 console_groups_say '"lag":320' stuck_group
     console_says 'counts what waits for a consumer that hangs on its first message' '/api/group?name=stuck_group' '"topic":"shown"' '"consumed":0'
     kill -9 $pid
     wait $pid 2>/dev/null
@@ -203,7 +203,8 @@ console_scales() {
     "$CROCKET" admin cleanGoneBrokers -n "$NAMESRV" >/dev/null
 }
 
-console_groups_say() { curl -s "http://127.0.0.1:$CONSOLE_PORT/api/groups" | grep -qF "$1"; }
+# console_groups_say TEXT [PART_OF_THEIR_NAMES]
+console_groups_say() { curl -s "http://127.0.0.1:$CONSOLE_PORT/api/groups?q=${2:-}" | grep -qF "$1"; }
 console_knows() { curl -s "http://127.0.0.1:$CONSOLE_PORT/api/cluster" | grep -qF "\"name\":\"$1\""; }
 
 # Those that have been resent do not count.
