@@ -3,11 +3,13 @@
  * written is lost.
  */
 #include "base/log.h"
+#include "base/log_output.h"
 #include "base/utf8.h"
 
 #include <stdarg.h>
 #include <stdint.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <sys/time.h>
 #include <sys/uio.h>
 #include <time.h>
@@ -16,6 +18,7 @@
 static int log_level_now = LOG_INFO;
 static int log_fd = 2;
 static void (*log_sink)(enum log_level level, const char *text);
+static bool (*_Atomic log_queue)(int fd, const struct iovec *parts, int count, bool may_wait);
 
 static const char *const names[] = {"ERROR", "WARN", "INFO", "DEBUG"};
 
@@ -37,6 +40,11 @@ int log_get_fd(void)
 void log_set_sink(void (*fn)(enum log_level level, const char *text))
 {
     __atomic_store_n(&log_sink, fn, __ATOMIC_RELEASE);
+}
+
+void log_set_queue(bool (*take)(int fd, const struct iovec *parts, int count, bool may_wait))
+{
+    log_queue = take;
 }
 
 bool log_enabled(enum log_level level)
@@ -80,6 +88,15 @@ static void hide_controls(char *text, size_t len)
     }
 }
 
+static void put(int fd, const struct iovec *parts, int count, bool may_wait)
+{
+    if (log_queue && log_queue(fd, parts, count, may_wait))
+        return;
+    ssize_t n = count == 1 ? write(fd, parts->iov_base, parts->iov_len) : writev(fd, parts, count);
+    if (n > 0)
+        log_file_grew(fd, (size_t)n);
+}
+
 void log_write(enum log_level level, const char *module, const char *fmt, ...)
 {
     char line[2048];
@@ -99,8 +116,7 @@ void log_write(enum log_level level, const char *module, const char *fmt, ...)
         return;
     }
     line[n++] = '\n';
-    if (write(log_fd, line, n) > 0)
-        log_file_grew(log_fd, n);
+    put(log_fd, &(struct iovec){line, n}, 1, false);
 }
 
 void log_line(int fd, const char *module, struct str text)
@@ -109,10 +125,20 @@ void log_line(int fd, const char *module, struct str text)
     struct iovec parts[] = {{head, begin_line(head, sizeof head, LOG_INFO, module)},
                             {(void *)(uintptr_t)text.ptr, text.len},
                             {(char[]){'\n'}, 1}};
-    fd = fd < 0 ? log_fd : fd;
-    ssize_t n = writev(fd, parts, sizeof parts / sizeof parts[0]);
-    if (n > 0)
-        log_file_grew(fd, (size_t)n);
+    put(fd < 0 ? log_fd : fd, parts, sizeof parts / sizeof parts[0], true);
+}
+
+void log_print(int fd, const char *fmt, ...)
+{
+    char *text;
+    va_list ap;
+    va_start(ap, fmt);
+    int n = vasprintf(&text, fmt, ap);
+    va_end(ap);
+    if (n < 0)
+        return;
+    put(fd, &(struct iovec){text, (size_t)n}, 1, false);
+    free(text);
 }
 
 bool log_limit(int64_t *last_second, unsigned *held, unsigned *dropped)

@@ -10,7 +10,6 @@
 #include <fcntl.h>
 #include <stdarg.h>
 #include <stdio.h>
-#include <stdio_ext.h>
 #include <stdlib.h>
 #include <unistd.h>
 
@@ -111,11 +110,4 @@ int cmd_end(int exit_code)
         return exit_code;
     return cmd_failf("the output is incomplete: it could not be written%s%s", errno ? ": " : "",
                      errno ? strerror(errno) : "");
-}
-
-void cmd_screen_done(void)
-{
-    fflush(stdout);
-    __fpurge(stdout);
-    clearerr(stdout);
 }

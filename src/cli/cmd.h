@@ -68,8 +68,6 @@ int cmd_failf(const char *fmt, ...) __attribute__((format(printf, 1, 2)));
 void cmd_begin(void);
 /* Flushes stdout. Call this last. Returns the exit code, or 1 with an error on stderr if writing failed. */
 int cmd_end(int exit_code);
-/* Flushes stdout and ignores errors. For servers, which start even if their output is closed. */
-void cmd_screen_done(void);
 
 /* ---- libraries.c: list of the linked libraries, for licence and security checks ---- */
 

@@ -6,6 +6,7 @@
 #include "cli/crash_log.h"
 
 #include "base/log.h"
+#include "os/log_queue.h"
 #include "os/signal_stack.h"
 #include "os/stack_trace.h"
 
@@ -179,6 +180,7 @@ static void write_report(const char *signal_name, const siginfo_t *info, const v
     add_first_line(&text, signal_name);
     if (test_file >= 0)
         write_text(test_file, &text);
+    log_queue_drain(); /* the last lines often say what led to the crash */
     add_cause(&text, info);
     add_circumstances(&text);
     publish(&text);

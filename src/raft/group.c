@@ -5,6 +5,7 @@
 #include "base/log.h"
 #include "os/clock.h"
 #include "os/host.h"
+#include "os/log_queue.h"
 #include "os/thread.h"
 #include "raft/message_int.h"
 #include <errno.h>
@@ -55,6 +56,7 @@ static void die(const struct raft_group *g, const char *what, int rc)
 {
     LOG(LOG_ERROR, "controller", "stopping at once: cannot write the %s in %s: %s", what, g->journal.dir,
         strerror(-rc));
+    log_queue_drain();
     _exit(1);
 }
 
@@ -365,6 +367,7 @@ static void run_event(struct raft_group *g, struct raft_event *e, int64_t now)
         LOG(LOG_ERROR, "controller",
             "stopping at once: the log in %s and that of the leader cannot be brought together: %s", g->journal.dir,
             raft_strerror(rc));
+        log_queue_drain();
         _exit(1);
     }
     settle(g, now);

@@ -11,6 +11,7 @@
 #include "mirror/mirror.h"
 #include "mirror/switch.h"
 #include "os/clock.h"
+#include "os/log_queue.h"
 
 #include <errno.h>
 #include <signal.h>
@@ -284,6 +285,8 @@ static int run(const struct mirror_conf *conf, struct err *err)
     sigaddset(&ends, SIGTERM);
     sigaddset(&ends, SIGINT);
     sigprocmask(SIG_BLOCK, &ends, NULL);
+    log_queue_begin();
+    log_queue_allow_thread();
     struct mirror *m = mirror_new(conf, err);
     if (m == NULL)
         return -1;
@@ -292,6 +295,7 @@ static int run(const struct mirror_conf *conf, struct err *err)
     while (sigtimedwait(&ends, NULL, &(struct timespec){.tv_sec = LOOK_S}) < 0);
     LOG(LOG_INFO, "mirror", "stopping");
     mirror_free(m);
+    log_queue_drain();
     return 0;
 }
 

@@ -5,6 +5,7 @@
 #include "cli/cmd.h"
 #include "cli/server/conf/default_data.h"
 #include "cli/server/ephemeral.h"
+#include "os/log_queue.h"
 #include "os/private_files.h"
 
 #include <stdio.h>
@@ -159,6 +160,21 @@ static int start(const struct server_command *s, struct server_conf *conf, struc
     return -1;
 }
 
+/* Returns false if the options make it a command, whose output must not be dropped. */
+static bool will_serve(const struct args *a)
+{
+    return !args_has(a, "check-config") && !args_has(a, "printConfigItem") && !args_has(a, "printImportantConfig") &&
+           !args_has(a, "take-over") && !args_has(a, "recover-cluster");
+}
+
+/* A server that has failed ends without its last words rather than wait for a reader that stalls. */
+static int fail(const struct args *a, const struct err *err)
+{
+    if (!will_serve(a) || log_queue_end())
+        return cmd_fail(err);
+    return err->code == ARGS_WRONG ? 2 : 1;
+}
+
 static int run_command(const char *name, int argc, char **argv)
 {
     static struct args args;
@@ -173,10 +189,12 @@ static int run_command(const char *name, int argc, char **argv)
     if (server_help_wanted(&args))
         return server_help(s, &args);
     private_files_begin();
+    if (will_serve(&args))
+        log_queue_begin();
     int rc;
     if (check_options(s, &args, &err) || (args_has(&args, "ephemeral") && ephemeral_begin(&args, &err)) ||
         server_conf_load(&conf, &args, s->roles, s->all_in_one, &err) || check_conf(s, &args, &conf, &err)) {
-        rc = cmd_fail(&err);
+        rc = fail(&args, &err);
     } else if (args_has(&args, "check-config")) {
         rc = conf.unknown_keys ? 1 : 0;
         if (rc == 0)
@@ -195,10 +213,12 @@ static int run_command(const char *name, int argc, char **argv)
             conf.broker.grpcServerPort = -1; /* Java's broker has no gRPC port */
         if (s->log)
             server_log_open(s->log, args_has(&args, "enable-proxy"));
-        rc = start(s, &conf, &err) ? cmd_fail(&err) : 0;
+        rc = start(s, &conf, &err) ? fail(&args, &err) : 0;
     }
     server_conf_free(&conf);
     ephemeral_end();
+    if (rc == 0)
+        log_queue_drain();
     return rc;
 }
 

@@ -1,6 +1,7 @@
 #include "cli/server/server_cmd.h"
 
 #include "base/log.h"
+#include "base/log_output.h"
 #include "cli/server/conf/default_data.h"
 #include "os/private_files.h"
 
@@ -28,7 +29,7 @@ void server_log_open(const char *name, bool with_proxy)
     struct err err;
     snprintf(dir, sizeof dir, "%s/logs/rocketmqlogs", home_dir());
     if (log_open_file(dir, name, LOG_FILE_BYTES, OLD_LOG_FILES, &err)) {
-        fprintf(stderr, "crocket: %s; log lines are printed to standard error\n", err.text);
+        log_print(STDERR_FILENO, "crocket: %s; log lines are printed to standard error\n", err.text);
         return;
     }
     private_files_close(dir); /* older releases and Java's servers let everybody read it */

@@ -24,6 +24,7 @@
 #include "os/grace.h"
 #include "os/host.h"
 #include "os/limits.h"
+#include "os/log_queue.h"
 #include "os/thread.h"
 #include "serve/backend/own_readiness.h"
 #include "wire/remoting/signature.h"
@@ -137,6 +138,7 @@ int server_run(struct server_conf *c, struct err *err)
         return -1;
     close_older_files(c);
     give_up_the_rest(c);
+    log_queue_allow_thread();
 
     int rc = rmq_credentials_take(own_user(c), err);
     if (rc == 0)

@@ -10,6 +10,7 @@
 
 #include "base/log.h"
 #include "os/fs.h"
+#include "os/log_queue.h"
 #include "os/sandbox.h"
 #include "os/thread.h"
 #include <fcntl.h>
@@ -161,6 +162,30 @@ static void an_output_without_a_reader_changes_nothing(void **state)
     is_one_report("SIGABRT");
 }
 
+static int log_pipe[2];
+
+static void abort_with_queued_lines(void)
+{
+    log_set_fd(log_pipe[1]);
+    log_queue_begin();
+    log_queue_allow_thread();
+    for (int i = 100; i >= 0; i--)
+        log_write(LOG_INFO, "test", "%d to go", i);
+    abort();
+}
+
+static void queued_lines_come_before_it(void **state)
+{
+    assert_int_equal(pipe(log_pipe), 0);
+    crashes_by(SIGABRT, abort_with_queued_lines);
+    close(log_pipe[1]);
+    memset(output, 0, sizeof output);
+    assert_true(read(log_pipe[0], output, sizeof output - 1) > 0);
+    close(log_pipe[0]);
+    is_one_report("SIGABRT");
+    assert_int_equal(count_of(" 0 to go\ncrocket test (process "), 1);
+}
+
 /* ---- what it has ---- */
 
 static void fail_assertion(void)
@@ -266,6 +291,7 @@ int main(void)
         cmocka_unit_test(it_is_in_the_newest_log_file_too),
         cmocka_unit_test(it_is_written_once_to_the_same_file),
         cmocka_unit_test(an_output_without_a_reader_changes_nothing),
+        cmocka_unit_test(queued_lines_come_before_it),
         cmocka_unit_test(an_assertion_is_quoted),
         cmocka_unit_test(callers_of_the_c_library_are_found),
         cmocka_unit_test(a_stack_overflow_is_reported_in_every_thread),

@@ -11,6 +11,7 @@
 #include "cli/server/conf/server_conf_int.h"
 
 #include "base/conf/properties.h"
+#include "base/log_output.h"
 #include "broker/broker_conf.h"
 #include "cli/server/config_help.h"
 #include "net/tls/tls_conf.h"
@@ -20,6 +21,7 @@
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <unistd.h>
 
 enum { CONFIG_FILE_MAX = 1 << 20 };
 
@@ -34,7 +36,7 @@ struct config_reading {
 
 static void report(const struct config_reading *r, const struct property *p, const char *result, const char *why)
 {
-    fprintf(stderr, "crocket: %s, line %zu: %s: %s\n", r->path, p->line, result, why);
+    log_print(STDERR_FILENO, "crocket: %s, line %zu: %s: %s\n", r->path, p->line, result, why);
 }
 
 void config_warn_of_path(struct str key, struct str value)
@@ -45,8 +47,8 @@ void config_warn_of_path(struct str key, struct str value)
         is_path |= str_find(key, str_from(words[i])) >= 0;
     if (is_path &&
         (str_starts(value, STR_LIT("~")) || str_starts(value, STR_LIT("$")) || str_find(value, STR_LIT("${")) >= 0))
-        fprintf(
-            stderr,
+        log_print(
+            STDERR_FILENO,
             "crocket: warning: %.*s=%.*s is taken literally: ~ and variables are not expanded. Write the full path\n",
             STR_ARG(key), STR_ARG(value));
 }
@@ -115,7 +117,7 @@ static int take_property(const struct config_reading *r, const struct property *
                        p->line, STR_ARG(p->key));
     if (r->set(r->arg, p->key, p->value, &why) == 0) {
         if (why.text[0])
-            fprintf(stderr, "crocket: %s, line %zu: %s\n", r->path, p->line, why.text);
+            log_print(STDERR_FILENO, "crocket: %s, line %zu: %s\n", r->path, p->line, why.text);
         report_unusual(r, p);
         config_warn_of_path(p->key, p->value);
         if (is_located)

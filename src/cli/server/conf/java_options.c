@@ -6,6 +6,7 @@
  * The start fails if a key refuses its value, or if the name of a storage folder contains a comma.
  */
 
+#include "base/log_output.h"
 #include "cli/server/conf/server_conf_int.h"
 
 #include <errno.h>
@@ -109,9 +110,9 @@ static void use_zone(struct str zone)
         snprintf(name, sizeof name, "%.*s", STR_ARG(zone));
         snprintf(path, sizeof path, "%s/%s", folder ? folder : "/usr/share/zoneinfo", name);
         if (access(path, R_OK)) {
-            fprintf(stderr,
-                    "crocket: -Duser.timezone=%s in JAVA_OPT has no effect: %s does not exist; install tzdata\n", name,
-                    path);
+            log_print(STDERR_FILENO,
+                      "crocket: -Duser.timezone=%s in JAVA_OPT has no effect: %s does not exist; install tzdata\n",
+                      name, path);
             return;
         }
     }
@@ -132,9 +133,9 @@ int java_options_before(struct server_conf *c, struct err *err)
     }
     struct str accounts = java_option("rocketmq.acl.plain.file");
     if (accounts.len)
-        fprintf(stderr,
-                "crocket: -Drocketmq.acl.plain.file in JAVA_OPT has no effect: move %.*s to conf/plain_acl.yml\n",
-                STR_ARG(accounts));
+        log_print(STDERR_FILENO,
+                  "crocket: -Drocketmq.acl.plain.file in JAVA_OPT has no effect: move %.*s to conf/plain_acl.yml\n",
+                  STR_ARG(accounts));
     return set_keys(c, false, err);
 }
 

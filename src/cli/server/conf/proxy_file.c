@@ -9,6 +9,7 @@
 
 #include "base/json/json.h"
 #include "base/log.h"
+#include "base/log_output.h"
 #include "os/fs.h"
 
 #include <errno.h>
@@ -167,7 +168,7 @@ static int set(const struct proxy_file *f, struct server_conf *c, const char *ke
 
 static void warn(const struct proxy_file *f, struct str key, const char *text)
 {
-    fprintf(stderr, "crocket: %s: %.*s %s\n", f->path, STR_ARG(key), text);
+    log_print(STDERR_FILENO, "crocket: %s: %.*s %s\n", f->path, STR_ARG(key), text);
 }
 
 /* The file can only turn checks on: "false" says nothing about the broker's other ports. */

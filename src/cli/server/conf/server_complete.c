@@ -1,4 +1,5 @@
 /* Derives addresses, ports and files that were not set, and checks keys against each other. */
+#include "base/log_output.h"
 #include "cli/server/conf/saved_name.h"
 #include "cli/server/conf/server_conf_int.h"
 #include "controller/peers.h"
@@ -167,7 +168,7 @@ int server_conf_check_parts(const struct server_conf *c, struct err *err)
                  ? -1
                  : 0;
     for (rest = buf_str(&notes); rc == 0 && str_split(&rest, '\n', &line) && line.len;)
-        fprintf(stderr, "crocket: %.*s\n", STR_ARG(line));
+        log_print(STDERR_FILENO, "crocket: %.*s\n", STR_ARG(line));
     buf_free(&notes);
     return rc;
 }
@@ -203,8 +204,8 @@ int server_conf_check_number(struct server_conf *c, struct err *err)
             err, EINVAL,
             "brokerRole=SLAVE needs a brokerId of its own, 1 or more: 0 is the master with the same brokerName");
     if (!slave && c->broker.brokerId) {
-        fprintf(stderr, "crocket: brokerId=%lld is ignored: a master always has 0, as in Java's broker\n",
-                (long long)c->broker.brokerId);
+        log_print(STDERR_FILENO, "crocket: brokerId=%lld is ignored: a master always has 0, as in Java's broker\n",
+                  (long long)c->broker.brokerId);
         c->broker.brokerId = 0;
     }
     return 0;
