@@ -21,21 +21,24 @@ jobs:
       IS_CHANGE: ${{ github.event_name == 'push' || github.event_name == 'pull_request' }}
       BASE: ${{ github.event.pull_request.base.sha || github.event.before }}
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v6
         with:
           fetch-depth: 0 # the tests build the released commits
           persist-credentials: false
 
-      - uses: actions/setup-go@v5
+      - uses: actions/setup-go@v6
         with:
           go-version: stable # the SDK for Go needs 1.24
           cache: false
 
-      - uses: actions/cache@v4
+      - uses: actions/cache@v5
         with:
           path: build/cache
           key: builds-${{ github.sha }}
           restore-keys: builds-
+
+      - name: Let tests that change to another user reach the checkout
+        run: chmod o+x "$HOME"
 
       # The tests make network namespaces and loop devices, which takes root.
       - name: Run the gate
@@ -46,7 +49,7 @@ jobs:
 
       # Each night goes on where the last one stopped, until somebody commits a new table.
       - id: jobs
-        uses: actions/cache/restore@v4
+        uses: actions/cache/restore@v5
         if: env.IS_CHANGE != 'true'
         with:
           path: |
@@ -65,7 +68,7 @@ jobs:
         if: always()
         run: sudo chown -R "$USER" .
 
-      - uses: actions/cache/save@v4
+      - uses: actions/cache/save@v5
         if: always() && env.IS_CHANGE != 'true'
         with:
           path: |
@@ -73,7 +76,7 @@ jobs:
             tests/server/campaign/MATRIX.md
           key: ${{ steps.jobs.outputs.cache-primary-key }}
 
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v6
         if: failure() || env.IS_CHANGE != 'true'
         with:
           name: results

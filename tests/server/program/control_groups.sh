@@ -3,8 +3,9 @@
 # usage: control_groups.sh CROCKET
 set -u
 if [ "${2:-}" != inside ]; then
-    [ "$(nproc)" -gt 1 ] && unshare -r -m -n true 2>/dev/null || { echo 'skipped: one processor, or no namespaces'; exit 77; }
-    exec unshare -r -m -n sh "$0" "$1" inside
+    user=$([ "$(id -u)" = 0 ] || echo -r) # as in own_network
+    [ "$(nproc)" -gt 1 ] && unshare $user -m -n true 2>/dev/null || { echo 'skipped: one processor, or no namespaces'; exit 77; }
+    exec unshare $user -m -n sh "$0" "$1" inside
 fi
 crocket=$1 groups=/sys/fs/cgroup dir=$(mktemp -d)
 mount -t tmpfs none $groups || { echo 'skipped: no mounts'; exit 77; }

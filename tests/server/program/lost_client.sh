@@ -4,9 +4,10 @@
 # label: patient
 set -u
 if [ "${2:-}" != inside ]; then
+    user=$([ "$(id -u)" = 0 ] || echo -r) # as in own_network
     # Without root or a kernel that lets it there is nothing to see.
-    unshare -r -n ip link set lo up 2>/dev/null || { echo 'skipped: it needs network namespaces and ip'; exit 77; }
-    exec unshare -r -n sh "$0" "$1" inside
+    unshare $user -n ip link set lo up 2>/dev/null || { echo 'skipped: it needs network namespaces and ip'; exit 77; }
+    exec unshare $user -n sh "$0" "$1" inside
 fi
 dir=$(mktemp -d)
 pids=
