@@ -139,7 +139,11 @@ static int open_protected(lua_State *L)
 static int open_state(struct script *s, struct err *err)
 {
     begin_call(s);
+#if LUA_VERSION_NUM >= 505
+    s->L = lua_newstate(allocate, s, luaL_makeseed(NULL));
+#else
     s->L = lua_newstate(allocate, s);
+#endif
     if (s->L == NULL)
         return err_set(err, ENOMEM, "out of memory for the Lua state of %.*s", STR_ARG(s->class_name));
     *(struct script **)lua_getextraspace(s->L) = s;

@@ -1,5 +1,5 @@
 /*
- * User code as a filter: a Lua 5.4 chunk that returns a function. For each message the function answers true or false:
+ * User code as a filter: a Lua chunk that returns a function. For each message the function answers true or false:
  * wanted or not. docs/legacy.md describes what the code may use.
  *
  *     return function(message, context) return message.properties.region == "eu" end

@@ -7,8 +7,8 @@
 #include <lua.h>
 #include <lualib.h>
 
-#if LUA_VERSION_NUM != 504
-#error "Lua 5.4 is needed: package liblua5.4-dev of Debian"
+#if LUA_VERSION_NUM != 504 && LUA_VERSION_NUM != 505
+#error "Lua 5.4 or 5.5 is needed: package liblua5.4-dev of Debian"
 #endif
 
 struct script {

@@ -223,7 +223,7 @@ static void limits_hold(void **state)
         "local t = {}; for i = 1, 100000 do t[i] = i end; while true do next(t, 99999) table.unpack(t, 1, 90000) end",
     };
     static const char *const greedy[] = {
-        "local t = {}; for i = 1, 1e9 do t[i] = i end",
+        "local t = {}; for i = 1, 1e9 do t[-i] = i end",
         "return #(('x'):rep(100000000)) > 0",
         "local s = 'x'; while true do s = s .. s end",
         "local t = {}; for i = 1, 1e9 do t[i] = {} end",
@@ -239,6 +239,23 @@ static void limits_hold(void **state)
     expect_failure("return select('#', table.unpack({}, 1, 900000)) > 0", "too many results");
     expect_failure("return ('a'):match(('('):rep(100)) == 1", "captures");
     expect_failure("return (('a'):rep(1000)):match(('a?'):rep(1000)) == 1", "too complex");
+}
+
+/* Lua 5.5 keeps the long results of its library outside the memory that its collector counts. */
+static void garbage_of_earlier_calls_takes_no_room(void **state)
+{
+    static char body[512 * 1024];
+    struct msg_view v = sample();
+    struct err err = {0};
+    memset(body, 'x', sizeof body);
+    for (size_t len = 2048; len <= sizeof body; len *= 16) {
+        struct script *s = load("return function(m) return #m.body:upper():lower() > 0 end");
+        v.m.body = str_make(body, len);
+        for (size_t done = 0; done < 2 * limits.memory; done += len)
+            if (script_match(s, &v, &err) != SCRIPT_TRUE)
+                fail_msg("after %zu bodies of %zu bytes: %s", done / len, len, err.text);
+        script_free(s);
+    }
 }
 
 static void a_script_begins_anew_after_an_error(void **state)
@@ -420,6 +437,7 @@ int main(void)
         cmocka_unit_test(mistakes_are_told),
         cmocka_unit_test(nothing_reaches_out),
         cmocka_unit_test(limits_hold),
+        cmocka_unit_test(garbage_of_earlier_calls_takes_no_room),
         cmocka_unit_test(a_script_begins_anew_after_an_error),
         cmocka_unit_test(a_message_that_was_kept_is_the_one_of_the_call),
         cmocka_unit_test(patterns_are_those_of_lua),
