@@ -205,6 +205,6 @@ want_prometheus() {
     need dpkg
     say 'missing: prometheus - unpacking its package in build/prometheus'
     rm -rf build/prometheus && mkdir -p build/prometheus || exit 1
-    (cd build/prometheus && { prometheus_download || { as_root apt-get update -q && prometheus_download; }; } &&
+    (cd build/prometheus && { prometheus_download || { as_root apt-get update -q; prometheus_download; }; } &&
         for package in *.deb; do dpkg-deb -x "$package" . && rm "$package" || exit; done) >build/prometheus.log 2>&1 || die 'prometheus could not be had; all output is in build/prometheus.log'
 }

@@ -129,7 +129,16 @@ Resources:
               echo "export NAMESRV_ADDR='$(echo $first | tr , ';')' JAVA_OPT=-Dtls.enable=true" >/etc/profile.d/crocket.sh
 
               # The way to the internet may open later than the machine starts, and the system may be installing updates.
-              until apt-get update -q && apt-get install -y -q curl; do sleep 5; done
+              # A source that has been archived fails every update, so only the installation counts.
+              apt_install() {
+                  for _ in $(seq 100); do
+                      apt-get update -q || :
+                      if apt-get install -y -q "$1"; then return; fi
+                      sleep 5
+                  done
+                  return 1
+              }
+              apt_install curl
 
               # Tells the stack how the start ended. A stack that fails deletes its machines, so the last lines of the output go with it.
               report() {
@@ -153,7 +162,7 @@ Resources:
 
               curl -fsSL --connect-timeout 5 --retry 60 --retry-delay 5 --retry-all-errors -o /tmp/crocket.deb '${Package}'
               echo '${Checksum}  /tmp/crocket.deb' | sha256sum -c
-              apt-get install -y -q -o DPkg::Lock::Timeout=300 /tmp/crocket.deb
+              apt_install /tmp/crocket.deb
 
               # Users, and TLS on all ports. The machines sign in to each other with a secret made from the first user's.
               inner=$(echo "inner $secret" | sha256sum | cut -c 1-64)
