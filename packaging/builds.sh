@@ -32,6 +32,7 @@ cmd_package() {
     # shellcheck disable=SC2046
     need $(build_needs) dpkg rpm busybox bash tzdata python python-headers ${RELEASE_KEY:+gpg} ${foreign:+arm64}
     prepare
+    need_newest_openssl
     python_tools setuptools==80.9.0 || die 'setuptools, which makes the wheel, was not installed'
     build_executable release
     builds=build/release
@@ -42,9 +43,7 @@ cmd_package() {
     # shellcheck disable=SC2086
     RELEASE_PYTHON=$root/build/python/bin/python packaging/release "$package_folder" $builds $foreign || die 'the packages were not made'
     ls -l "$package_folder"
-    # Last, where they are seen.
-    warn_of_shared_libraries
-    warn_of_old_openssl
+    warn_of_shared_libraries # last, where it is seen
 }
 
 warn_of_shared_libraries() {
@@ -52,15 +51,26 @@ warn_of_shared_libraries() {
     [ -z "$loaded" ] || say "warning: the tarball, the RPM and the wheel need libraries that this system cannot link statically: $loaded"
 }
 
-# warn_of_old_openssl: the tarball, the image and the wheel contain this machine's OpenSSL, and get no fixes of it later.
-warn_of_old_openssl() {
+# is_old_openssl [OPTION]: whether apt knows a newer one than this machine has, or the system that the option of dpkg-query names.
+is_old_openssl() {
+    present=$(dpkg-query "$@" -W -f '${Version}\n' libssl-dev 2>/dev/null | head -n 1)
+    newest=$(LC_ALL=C apt-cache policy libssl-dev | sed -n 's/^ *Candidate: //p')
+    [ -n "$present" ] && [ -n "$newest" ] && dpkg --compare-versions "$present" lt "$newest"
+}
+
+# need_newest_openssl: the tarball, the RPM, the image and the wheel contain this machine's OpenSSL, and get no fixes of it later.
+need_newest_openssl() {
     [ "$(distribution)" = debian ] || return 0
     { apt-get update || sudo -n apt-get update; } >/dev/null 2>&1 || say 'warning: "apt-get update" has failed, so a newer OpenSSL of Debian may go unnoticed'
-    linked=$(dpkg-query -W -f '${Version}' libssl-dev 2>/dev/null) || return 0
-    newest=$(LC_ALL=C apt-cache policy libssl-dev | sed -n 's/^ *Candidate: //p')
-    if [ -n "$linked" ] && [ -n "$newest" ] && dpkg --compare-versions "$linked" lt "$newest"; then
-        say "warning: OpenSSL $linked is linked statically, but Debian has $newest: apt-get install libssl-dev, remove build/release and build/arm64, and package again"
+    if is_old_openssl; then
+        say "upgrading OpenSSL from $present to $newest"
+        may_be_root && as_root sh -c "$(family | cut -d'|' -f3) libssl-dev"
+        ! is_old_openssl || die "the packages would contain OpenSSL $present, but Debian has $newest. Run this as root, and then try again: apt-get install libssl-dev"
     fi
+    # Ninja does not notice an upgrade, since the new files bear the time at which Debian made them. That of their installation counts.
+    archive=$(${CC:-cc} -print-file-name=libcrypto.a)
+    if [ -n "$(find build/release -maxdepth 1 -type f -perm -100 ! -newermc "$archive" 2>/dev/null)" ]; then rm -rf build/release; fi
+    if is_old_openssl --admindir=build/arm64/system/var/lib/dpkg; then rm -rf build/arm64; fi
 }
 
 # packaged_build FOLDER TARGET CMAKE-OPTION...
@@ -107,6 +117,7 @@ arm64_builds() {
 cmd_image() {
     # shellcheck disable=SC2046
     need $(build_needs) busybox bash tzdata python
+    need_newest_openssl
     build_executable release
     packaging/image/tree build/crocket build/release/generated/NOTICE build/image && packaging/image/oci build/image build/image.tar ||
         die 'the image was not made'
