@@ -291,7 +291,7 @@ struct consumer_subscription *consumer_topic(crocket_consumer *k, struct str top
 /*
  * Offsets of broadcast consumers. Each member of a group keeps its own in a file, with the format and path of Java's
  * clients: DIR/CLIENT_ID/GROUP/offsets.json. Without an instanceName no later process has that client id, so the member
- * locks the first free one of some numbered files instead. Such a member has no file if it begins at the first message: it
+ * locks the first free one of some numbered files instead, and sets all free ones back to their lowest offsets. Such a member has no file if it begins at the first message: it
  * misses nothing, and may be filling a cache at each start.
  *
  * Ownership: from local_open to local_close. Threads: the event loop, except for local_open, local_write and

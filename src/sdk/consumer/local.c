@@ -3,20 +3,26 @@
 #include "base/array.h"
 #include "base/codec/crc.h"
 #include "base/log.h"
+#include "base/minmax.h"
 #include "model/message_queue.h"
+#include "os/clock.h"
 #include "os/fs.h"
 #include "os/saved_file.h"
+#include "os/thread.h"
 #include "sdk/queue.h"
 
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 
-enum { MEMBERS_MAX = 1024 }; /* of one group on one machine, without an instanceName */
+enum {
+    MEMBERS_MAX = 1024, /* of one group on one machine, without an instanceName */
+    TURN_MS = 30000,    /* a member that was suspended during its start must not stop the others for ever */
+};
 
 struct local {
     char *path; /* path of offsets.json; NULL if offsets are not saved */
-    int lock;   /* descriptor that keeps other members from that file; -1: none */
+    int lock;   /* descriptor that keeps other members from that file; negative: none */
     bool changed;
     size_t count, room;
     size_t loaded; /* so many entries, from the first on, come from the file */
@@ -125,30 +131,141 @@ static int take_lock(const char *path)
     return rc;
 }
 
-/* Takes the first file of the group that no running member has. Its folder is named after the name servers, since the
- * offsets of one cluster would skip messages in another. */
+/* ---- members without a name ---- */
+
+/* The files of a group on this machine. Their folders are named after the name servers, since the offsets of one cluster
+ * would skip messages in another. */
+struct group_files {
+    const char *dir;
+    unsigned cluster;
+    struct str group;
+};
+
+static char *numbered_path(const struct group_files *g, int number, const char *file)
+{
+    char member[40];
+    snprintf(member, sizeof member, "crocket-%08x#%d", g->cluster, number);
+    return path_of(g->dir, str_from(member), g->group, file);
+}
+
+static void unlock(int fd)
+{
+    if (fd >= 0)
+        (void)fs_real()->close(fs_real(), fd);
+}
+
+/* Members start in turn, or one would find all files locked while another compares them. */
+static int await_turn(const struct group_files *g)
+{
+    char *path = numbered_path(g, 0, "start");
+    const int64_t end_ms = clock_mono_ms() + TURN_MS;
+    int fd;
+    while ((fd = take_lock(path)) == -EAGAIN && clock_mono_ms() < end_ms)
+        thread_sleep_ms(5);
+    free(path);
+    return fd;
+}
+
+static bool was_used(const struct group_files *g, int number)
+{
+    struct fs_stat st;
+    char *path = numbered_path(g, number, "lock");
+    const bool exists = path && fs_real()->stat(fs_real(), path, &st) == 0;
+    free(path);
+    return exists;
+}
+
+/* Locks and reads a file. If that fails, l->lock says why, as with take_lock. */
+static bool take_file(struct local *l, const struct group_files *g, int number)
+{
+    char *path = numbered_path(g, number, "lock");
+    l->lock = take_lock(path);
+    free(path);
+    if (l->lock >= 0 && (l->path = numbered_path(g, number, "offsets.json")))
+        read_file(l);
+    return l->lock >= 0;
+}
+
+static void take_new_file(struct local *l, const struct group_files *g)
+{
+    int number = 0;
+    while (!take_file(l, g, number) && l->lock == -EAGAIN && number + 1 < MEMBERS_MAX)
+        number++;
+    if (l->lock >= 0)
+        return;
+    char *path = numbered_path(g, number, "lock");
+    LOG(LOG_WARN, "consumer",
+        "group %.*s cannot save its offsets, so it misses what is sent while it does not run: cannot lock %s: %s. "
+        "Set localOffsetStoreDir to a folder that it may write",
+        STR_ARG(g->group), path ? path : "its file", strerror(-l->lock));
+    free(path);
+}
+
+/* Returns where a member with these offsets begins a queue. INT64_MAX: at the end. */
+static int64_t start_of(const struct local *l, const crocket_queue *queue)
+{
+    const struct local_entry *e = find_entry(l, queue);
+    if (e)
+        return e->offset;
+    return local_had_topic(l, queue->topic) ? 0 : INT64_MAX;
+}
+
+/* Makes l begin no queue later than the other does. */
+static void lower_to(struct local *l, const struct local *other)
+{
+    for (size_t i = 0; i < l->count; i++)
+        local_note(l, l->at[i].queue, min_i64(l->at[i].offset, start_of(other, l->at[i].queue)));
+    for (const struct local_entry *e = other->at; e && e < other->at + other->count; e++)
+        local_note(l, e->queue, min_i64(e->offset, start_of(l, e->queue)));
+    l->loaded = l->count;
+}
+
+/* Any file that is free may have been this member's, and the one that it takes may have been another's. So all of them
+ * are set back to their lowest offsets, before the member moves on. Releases the others. */
+static void level_files(struct local *l, struct local **others, size_t count, struct str group)
+{
+    for (size_t i = 0; i < count; i++)
+        lower_to(l, others[i]);
+    if (l->changed)
+        LOG(LOG_WARN, "consumer",
+            "group %.*s may get messages again: it begins at the lowest offsets of %zu stopped members. Give each an "
+            "instanceName or, if fewer run from now on, delete the folders of the others, such as that of %s",
+            STR_ARG(group), count + 1, others[count - 1]->path);
+    for (size_t i = 0; i < count; i++) {
+        lower_to(others[i], l);
+        struct local_text *text = local_changes(others[i]);
+        if (text)
+            local_write(text);
+        local_close(others[i]);
+    }
+}
+
+/* Takes the first file of the group that no running member has. */
 static void take_free_file(struct local *l, const struct client_conf *conf, struct str group)
 {
     const char *servers = conf->namesrvAddr && *conf->namesrvAddr ? conf->namesrvAddr : getenv("NAMESRV_ADDR");
     const struct str cluster = str_from(servers ? servers : "");
-    char member[40];
-    int fd = -EAGAIN;
-    for (int number = 0; fd == -EAGAIN && number < MEMBERS_MAX; number++) {
-        snprintf(member, sizeof member, "crocket-%08x#%d", (unsigned)crc32_message(cluster.ptr, cluster.len), number);
-        char *path = path_of(conf->localOffsetStoreDir, str_from(member), group, "lock");
-        fd = take_lock(path);
-        if (fd < 0 && (fd != -EAGAIN || number + 1 == MEMBERS_MAX))
-            LOG(LOG_WARN, "consumer",
-                "group %.*s cannot save its offsets, so it misses what is sent while it does not run: cannot lock %s: %s. "
-                "Set localOffsetStoreDir to a folder that it may write",
-                STR_ARG(group), path ? path : "its file", strerror(-fd));
-        free(path);
+    const struct group_files g = {conf->localOffsetStoreDir, (unsigned)crc32_message(cluster.ptr, cluster.len), group};
+    struct local *others[MEMBERS_MAX];
+    size_t count = 0;
+    const int turn = await_turn(&g);
+    for (int number = 0; number < MEMBERS_MAX; number++) {
+        if (!was_used(&g, number))
+            continue;
+        struct local *one = l->lock < 0 ? l : calloc(1, sizeof *one);
+        const bool is_taken = one && take_file(one, &g, number);
+        if (one != l && is_taken && one->path)
+            others[count++] = one;
+        else if (one != l)
+            local_close(one);
     }
-    if (fd < 0)
-        return;
-    l->lock = fd;
-    l->path = path_of(conf->localOffsetStoreDir, str_from(member), group, "offsets.json");
+    if (l->lock < 0)
+        take_new_file(l, &g);
+    level_files(l, others, count, group);
+    unlock(turn);
 }
+
+/* ---- opening, closing and writing ---- */
 
 struct local *local_open(const struct client_conf *conf, struct str client_id, struct str group)
 {
@@ -156,12 +273,12 @@ struct local *local_open(const struct client_conf *conf, struct str client_id, s
     if (l == NULL)
         return NULL;
     l->lock = -1;
-    if (conf->instanceName && *conf->instanceName)
-        l->path = path_of(conf->localOffsetStoreDir, client_id, group, "offsets.json");
-    else if (conf->consumeFromWhere != CONSUME_FROM_FIRST)
+    if (conf->instanceName && *conf->instanceName) {
+        if ((l->path = path_of(conf->localOffsetStoreDir, client_id, group, "offsets.json")))
+            read_file(l);
+    } else if (conf->consumeFromWhere != CONSUME_FROM_FIRST) {
         take_free_file(l, conf, group);
-    if (l->path)
-        read_file(l);
+    }
     return l;
 }
 
@@ -169,8 +286,7 @@ void local_close(struct local *l)
 {
     if (l == NULL)
         return;
-    if (l->lock >= 0)
-        (void)fs_real()->close(fs_real(), l->lock);
+    unlock(l->lock);
     free(l->path);
     free(l->at);
     free(l);

@@ -5,6 +5,7 @@
 #include "sdk/consumer/consumer.h"
 #include "unit/patience.h"
 
+#include <pthread.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -58,8 +59,6 @@ static void offsets_are_saved_without_an_instance_name(void **state)
         {REQ_PULL_MESSAGE, .silent = true},
     };
     const char *last = "CONSUME_FROM_LAST_OFFSET";
-    assert_non_null(mkdtemp(folder));
-    crocket_log(CROCKET_ERROR, NULL, NULL);
     canned_start(&s, answers, sizeof answers / sizeof answers[0]);
     canned_start(&other, answers, sizeof answers / sizeof answers[0]);
     crocket_client *client = crocket_client_new(), *elsewhere = crocket_client_new();
@@ -88,13 +87,81 @@ static void offsets_are_saved_without_an_instance_name(void **state)
     canned_stop(&other);
     buf_free(&s.asked);
     buf_free(&other.asked);
-    assert_int_equal(fs_remove_tree(fs_real(), folder), 0);
+}
+
+static struct local *member(void)
+{
+    return local_open(&(struct client_conf){.localOffsetStoreDir = folder}, STR_LIT("id"), STR_LIT("g"));
+}
+
+/* Reads the first queues up to these offsets, and stops. */
+static void stop_at(struct local *l, const int64_t *offsets, int queues)
+{
+    for (int id = 0; id < queues; id++)
+        local_note(l, crocket_queue_of("T", "b", id), offsets[id]);
+    local_write(local_changes(l));
+    local_close(l);
+}
+
+static void begins_at(const struct local *l, const int64_t offsets[3])
+{
+    for (int id = 0; id < 3; id++)
+        assert_int_equal(local_offset(l, crocket_queue_of("T", "b", id)), offsets[id]);
+}
+
+static void *start_member(void *unused)
+{
+    return member();
+}
+
+static void members_that_swap_their_files_miss_nothing(void **state)
+{
+    struct local *first = member(), *second = member(), *third = member();
+    stop_at(first, (int64_t[]){10, 25}, 2);
+    stop_at(second, (int64_t[]){20, 15, 5}, 3); /* the first has not seen this queue */
+    stop_at(third, (int64_t[]){30, 30, 30}, 3);
+
+    /* One of them comes back and goes on. It may have taken the file of the others, which then start at the same moment. */
+    const int64_t lowest[] = {10, 15, 0};
+    struct local *early = member();
+    begins_at(early, lowest);
+    local_note(early, crocket_queue_of("T", "b", 0), 40);
+    local_write(local_changes(early));
+    pthread_t threads[2];
+    void *late[2];
+    for (int i = 0; i < 2; i++)
+        assert_int_equal(pthread_create(&threads[i], NULL, start_member, NULL), 0);
+    for (int i = 0; i < 2; i++) {
+        assert_int_equal(pthread_join(threads[i], &late[i]), 0);
+        begins_at(late[i], lowest);
+    }
+
+    /* Members that run hold nobody back. */
+    const int64_t later[] = {50, 50, 50};
+    stop_at(early, later, 3);
+    early = member();
+    begins_at(early, later);
+    local_close(early);
+    local_close(late[0]);
+    local_close(late[1]);
+}
+
+static int make_folder(void **state)
+{
+    crocket_log(CROCKET_ERROR, NULL, NULL);
+    return mkdtemp(folder) ? 0 : -1;
+}
+
+static int remove_folder(void **state)
+{
+    return fs_remove_tree(fs_real(), folder);
 }
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(offsets_are_saved_without_an_instance_name),
+        cmocka_unit_test(members_that_swap_their_files_miss_nothing),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, make_folder, remove_folder);
 }
