@@ -11,7 +11,7 @@
 #include <stdio.h>
 
 static const char *const details[] = {
-    [GIVEN_UP_WITH_TOPIC] = DISCARD_TOPIC_DELETED,
+    [GIVEN_UP_WITH_TOPIC] = DISCARD_TOPIC_LEFT,
     [GIVEN_UP_WITH_BROKER] = "given up with the drained broker, before the end of their retention",
     [GIVEN_UP_OUTSIDE_LOG] = "given up to go back to Apache RocketMQ, before the end of their retention",
 };

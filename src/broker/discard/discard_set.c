@@ -398,7 +398,8 @@ bool discard_set_acknowledge(struct discard_set *s, int64_t version, struct str 
 
 static bool is_deleted_range(const struct discard_record *r)
 {
-    return r->what.reason == DISCARD_DELETED && str_eqz(r->what.detail, DISCARD_TOPIC_DELETED);
+    return r->what.reason == DISCARD_DELETED &&
+           (str_eqz(r->what.detail, DISCARD_TOPIC_DELETED) || str_eqz(r->what.detail, DISCARD_TOPIC_LEFT));
 }
 
 bool discard_set_undelete(struct discard_set *s, struct str topic, int64_t now_ms)

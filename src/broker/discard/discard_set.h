@@ -25,7 +25,9 @@ enum {
     DISCARD_RANGES_BYTES = 128 * 1024,              /* an order with more ranges takes several records */
 };
 
-#define DISCARD_TOPIC_DELETED "the topic was deleted" /* detail of such records */
+/* The details of records that restoreTrash takes back. */
+#define DISCARD_TOPIC_DELETED "the topic was deleted"
+#define DISCARD_TOPIC_LEFT    "given up when the topic left this broker, before the end of their retention"
 
 /* A record with its strings, in one allocation. */
 struct discard_entry {

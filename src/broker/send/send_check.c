@@ -11,13 +11,24 @@
 
 enum { CLIENT_SENDS_MAX_RECONSUME = 121 };
 
+#define NEVER_MS INT64_C(250000000000000) /* commands close a broker with a time in the year 9999 */
+
+static bool refuse_closed(const struct broker *b, struct refusal *no)
+{
+    const int64_t until_ms = b->conf->startAcceptSendRequestTimeStamp;
+    if (until_ms < NEVER_MS)
+        return refuse(no, REFUSED_SYSTEM_ERROR, "broker unable to service, until %lld", (long long)until_ms);
+    return refuse(no, REFUSED_SYSTEM_ERROR,
+                  "broker unable to service: %s is closed, as it is leaving the cluster, so send to another broker",
+                  b->conf->brokerName);
+}
+
 bool send_check_broker(const struct broker *b, const struct topic *t, struct refusal *no)
 {
     if (__builtin_expect(atomic_load_explicit(&b->is_removed, memory_order_relaxed), 0))
         return removed_shard_check(b, no);
     if (b->conf->startAcceptSendRequestTimeStamp > 0 && clock_wall_ms() < b->conf->startAcceptSendRequestTimeStamp)
-        return refuse(no, REFUSED_SYSTEM_ERROR, "broker unable to service, until %lld",
-                      (long long)b->conf->startAcceptSendRequestTimeStamp);
+        return refuse_closed(b, no);
     if (t && !(b->conf->brokerPermission & PERM_WRITE) && atomic_load(&t->order))
         return refuse(no, REFUSED_NO_PERMISSION, "the broker[%s] sending message is forbidden (brokerPermission=%d)",
                       b->address, b->conf->brokerPermission);

@@ -78,7 +78,7 @@ def drain_ends_with_a_deleted_topic_and_keeps_dead_letters():
     assert given_up("%DLQ%reader") == 0
     assert "its server can stop" in said(f"admin drain broker-a -w 0 --finish {OPTION}")
     assert given_up("%DLQ%reader") == 1
-    assert "unable to service" in said(f"send late --address {A} -m lost", 1)
+    assert "unable to service: broker-a is closed" in said(f"send late --address {A} -m lost", 1)
 
 
 def log_has_expired():

@@ -167,6 +167,7 @@ static void read_messages_leave_only_with_consent(void **state)
     assert_true(lets_go("T", "discardRead"));
     assert_null(topic_find(a.b->topics, STR_LIT("T")));
     assert_true(journal_has(&a, "3 messages of topic T"));
+    assert_true(journal_has(&a, "when the topic left this broker"));
 }
 
 static void a_retention_of_its_own_needs_more_than_that(void **state)
