@@ -58,23 +58,6 @@ static const struct broker_data *find_home(struct rmq_client *c, struct str host
     return NULL;
 }
 
-/* Sets brokerPermission on all running brokers of the group. That only changes routes, so they are closed or opened, too. */
-static int permit(struct rmq_client *c, const struct broker_data *b, const char *permission, struct err *err)
-{
-    for (size_t i = 0; i < b->addr_count; i++) {
-        struct str config, note;
-        const char *address = address_of(c, b, i);
-        if (rmq_broker_config(c, address, &config, IGNORED) ||
-            str_eqz(rmq_config_value(config, "brokerPermission"), permission))
-            continue;
-        const char *until = strcmp(permission, READ_ONLY) == 0 ? RMQ_CLOSED_VALUE : "0";
-        if (rmq_update_broker_config(c, address, RMQ_CLOSED_KEY, until, &note, err) ||
-            rmq_update_broker_config(c, address, "brokerPermission", permission, &note, err))
-            return -1;
-    }
-    return 0;
-}
-
 /* Sets whether the routes of all name servers let producers use the group. */
 static int route(struct rmq_client *c, struct str name, bool writable, struct err *err)
 {
@@ -97,9 +80,9 @@ static bool any_has(struct rmq_client *c, const struct broker_data *b, const cha
     return false;
 }
 
-static int open_again(struct rmq_client *c, const struct broker_data *b, struct err *err)
+static int open_again(struct rmq_client *c, const struct broker_data *b, struct str leaving, struct err *err)
 {
-    return route(c, b->broker_name, true, err) || permit(c, b, WRITABLE, err) ? -1 : 0;
+    return route(c, b->broker_name, true, err) ? -1 : rmq_open_again(c, b->broker_name, leaving, err);
 }
 
 int machine_group_end(struct admin *a, struct str host, int32_t clients_s, struct str *name, struct err *err)
@@ -110,28 +93,29 @@ int machine_group_end(struct admin *a, struct str host, int32_t clients_s, struc
     *name = STR_NULL;
     if (b == NULL || !empty)
         return 0;
+    /* A command that continues finds it closed, and the machines that have restarted no longer run it. */
     if (any_has(c, b, WRITABLE)) {
         output_progress(&a->out, "%.*s has no messages, so it ends; waiting %d s until producers know the new routes",
                         STR_ARG(b->broker_name), clients_s);
         if (route(c, b->broker_name, false, err))
             return -1;
         thread_sleep_ms(clients_s * INT64_C(1000));
+        if (rmq_close_broker(c, b->broker_name, host, err))
+            return -1;
     }
-    if (permit(c, b, READ_ONLY, err))
-        return -1;
     if (is_home_of(c, b, host, &empty) && empty) {
         *name = b->broker_name;
         return 0;
     }
     output_progress(&a->out, "%.*s got a message meanwhile, so it stays", STR_ARG(b->broker_name));
-    return open_again(c, b, err);
+    return open_again(c, b, host, err);
 }
 
 int machine_group_begin(struct admin *a, struct str host, struct err *err)
 {
     bool empty;
     const struct broker_data *b = find_home(&a->client, host, &empty);
-    return b && any_has(&a->client, b, READ_ONLY) ? open_again(&a->client, b, err) : 0;
+    return b && any_has(&a->client, b, READ_ONLY) ? open_again(&a->client, b, STR_NULL, err) : 0;
 }
 
 bool machine_group_is_unused(struct rmq_client *c, const struct replica_group *g)

@@ -57,12 +57,19 @@ static void a_machine_is_removed_only_while_the_others_run(void **state)
 static void the_group_of_a_machine_that_leaves_ends_if_it_is_empty(void **state)
 {
     static const struct {
-        const char *state;
-        int closed;
-    } cases[] = {{"{'masterCommitLogMaxOffset':0,'haConnectionInfo':[]}", 1},
-                 {"{'masterCommitLogMaxOffset':7,'haConnectionInfo':[]}", 0}};
+        const char *state, *silent; /* the address of a replica that does not respond */
+        int ends, closed;
+    } cases[] = {{"{'masterCommitLogMaxOffset':0,'haConnectionInfo':[]}", "127.0.0.4:1", 1, 1},
+                 {"{'masterCommitLogMaxOffset':0,'haConnectionInfo':[]}", "127.0.0.2:1", 1, 0}, /* it would stay open */
+                 {"{'masterCommitLogMaxOffset':7,'haConnectionInfo':[]}", "127.0.0.4:1", 0, 0}};
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        char brokers[200];
+        snprintf(brokers, sizeof brokers,
+                 "{'brokerAddrTable':{'b1':{'brokerAddrs':{0:'HERE',1:'%s'},'brokerName':'b1','cluster':'C'}},"
+                 "'clusterAddrTable':{'C':['b1']}}",
+                 cases[i].silent);
         const struct canned_answer answers[] = {
+            {REQ_GET_BROKER_CLUSTER_INFO, .body = brokers},
             GROUP,
             {REQ_GET_BROKER_CONFIG,
              .body = "controllerAddr=HERE\nminInSyncReplicas=2\nbrokerElectionPriority=1\nbrokerPermission=6\n"
@@ -76,9 +83,9 @@ static void the_group_of_a_machine_that_leaves_ends_if_it_is_empty(void **state)
             {REQ_UPDATE_BROKER_CONFIG}};
         RUN(answers, "removeMachine -m 127.0.0.4:1 -w 0 -t 1");
         assert_int_equal(exit_code, 1); /* nobody else answers */
-        assert_int_equal(count(printed, "b1 has no messages, so it ends"), cases[i].closed);
+        assert_int_equal(count(printed, "b1 has no messages, so it ends"), cases[i].ends);
         assert_int_equal(count(asked, "brokerPermission=4"), cases[i].closed);
-        assert_int_equal(count(asked, "startAcceptSendRequestTimeStamp=253402214400000"), cases[i].closed);
+        assert_int_equal(count(asked, "startAcceptSendRequestTimeStamp=253402214400000"), cases[i].ends);
     }
 }
 

@@ -125,15 +125,20 @@ int rmq_check_no_topics(struct rmq_client *c, const struct rmq_broker *master, s
                    STR_ARG(master->name), count, STR_ARG(first));
 }
 
+static bool is_on(const char *address, struct str host)
+{
+    return host.len && str_eq(address_host(str_from(address)), host);
+}
+
 /* Nothing copies these settings later. A replica that has missed them would undo the change when it becomes master. */
-static int check_all_run(struct rmq_client *c, struct str name, struct err *err)
+static int check_all_run(struct rmq_client *c, struct str name, struct str leaving, struct err *err)
 {
     struct rmq_members members;
     if (rmq_members(c, NULL, &members, err))
         return -1;
     const struct rmq_member_group *g = rmq_member_group(&members, name);
     for (size_t i = 0; g && i < g->replica_count; i++)
-        if (g->replicas[i].presence != RMQ_PRESENT)
+        if (g->replicas[i].presence != RMQ_PRESENT && !is_on(g->replicas[i].address, leaving))
             return err_set(err, EAGAIN,
                            "%.*s can be closed or opened only while all its replicas run: start the one at %s or, if "
                            "it is gone for good, run cleanGoneBrokers -m with its host",
@@ -142,7 +147,8 @@ static int check_all_run(struct rmq_client *c, struct str name, struct err *err)
 }
 
 /* Sets a key on all running replicas, so that it holds after a failover. */
-static int set_key(struct rmq_client *c, struct str name, const char *key, const char *value, struct err *err)
+static int set_key(struct rmq_client *c, struct str name, struct str leaving, const char *key, const char *value,
+                   struct err *err)
 {
     struct cluster_info info;
     struct str note;
@@ -155,7 +161,7 @@ static int set_key(struct rmq_client *c, struct str name, const char *key, const
         const char *address = arena_strz(&c->arena, b->addrs[i].addr);
         if (address == NULL)
             return rmq_no_memory(err);
-        if (rmq_update_broker_config(c, address, key, value, &note, err))
+        if (rmq_update_broker_config(c, address, key, value, &note, err) && !is_on(address, leaving))
             return -1;
     }
     return 0;
@@ -185,20 +191,24 @@ static bool is_read_only(struct rmq_client *c, const char *master)
            str_eqz(rmq_config_value(config, "brokerPermission"), "4");
 }
 
+static int close_group(struct rmq_client *c, struct str name, struct str leaving, struct err *err)
+{
+    return check_all_run(c, name, leaving, err) ? -1 : set_key(c, name, leaving, RMQ_CLOSED_KEY, RMQ_CLOSED_VALUE, err);
+}
+
 /* It is closed only for a count that is likely to be the last, because its consumers send their retries there. Without the write
  * permission it is in no producer's route. */
 int rmq_retire_broker(struct rmq_client *c, const struct rmq_broker *master, struct remains_consent consent,
                       struct err *err)
 {
     struct rmq_broker one = *master;
-    if (check_empty(c, master, consent, err) == 0 && check_all_run(c, master->name, err) == 0 &&
-        set_key(c, master->name, RMQ_CLOSED_KEY, RMQ_CLOSED_VALUE, err) == 0 &&
+    if (check_empty(c, master, consent, err) == 0 && close_group(c, master->name, STR_NULL, err) == 0 &&
         rmq_let_go(c, &(struct rmq_brokers){&one, 1}, consent, err) == 0)
-        return set_key(c, master->name, "brokerPermission", "4", err);
+        return set_key(c, master->name, STR_NULL, "brokerPermission", "4", err);
     /* An interrupted command may have closed it, too. If this fails, the next run opens it. One that an earlier run has let go
      * stays closed, since its server may be about to stop. */
     if (is_closed(c, master->address) && !is_read_only(c, master->address))
-        (void)set_key(c, master->name, RMQ_CLOSED_KEY, "0", IGNORED);
+        (void)set_key(c, master->name, STR_NULL, RMQ_CLOSED_KEY, "0", IGNORED);
     return -1;
 }
 
@@ -207,9 +217,14 @@ bool rmq_is_retired(struct rmq_client *c, const char *master)
     return is_closed(c, master) || is_read_only(c, master);
 }
 
-int rmq_open_again(struct rmq_client *c, struct str name, struct err *err)
+int rmq_close_broker(struct rmq_client *c, struct str name, struct str leaving, struct err *err)
 {
-    if (check_all_run(c, name, err))
+    return close_group(c, name, leaving, err) ? -1 : set_key(c, name, leaving, "brokerPermission", "4", err);
+}
+
+int rmq_open_again(struct rmq_client *c, struct str name, struct str leaving, struct err *err)
+{
+    if (check_all_run(c, name, leaving, err) || set_key(c, name, leaving, RMQ_CLOSED_KEY, "0", err))
         return -1;
-    return set_key(c, name, "brokerPermission", "6", err) || set_key(c, name, RMQ_CLOSED_KEY, "0", err) ? -1 : 0;
+    return set_key(c, name, leaving, "brokerPermission", "6", err);
 }

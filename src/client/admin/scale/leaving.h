@@ -30,7 +30,9 @@ int rmq_check_no_topics(struct rmq_client *c, const struct rmq_broker *master, s
 int rmq_retire_broker(struct rmq_client *c, const struct rmq_broker *master, struct remains_consent consent,
                       struct err *err);
 bool rmq_is_retired(struct rmq_client *c, const char *master); /* false if the broker does not tell */
-/* Lets a retired replica group accept messages again. */
-int rmq_open_again(struct rmq_client *c, struct str name, struct err *err);
+/* Both fail with EAGAIN unless all replicas of the group run. leaving: a host that may be down, or null.
+ * The first closes a group as for its retirement, but counts nothing. The second lets it accept messages again. */
+int rmq_close_broker(struct rmq_client *c, struct str name, struct str leaving, struct err *err);
+int rmq_open_again(struct rmq_client *c, struct str name, struct str leaving, struct err *err);
 
 #endif
