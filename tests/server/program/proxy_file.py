@@ -52,6 +52,13 @@ crocket("health --wait", env=environment("admin"))
 crocket("send orders -m x", env=environment("admin"))
 assert not sends(8081) and not sends(8080)
 
+for none in 0, -1:
+    limits = "maxMessageSize", "maxMessageGroupSize", "maxTransactionRecoverySecond", "maxInvisibleTimeMills"
+    configure(maxDelayTimeMills=none, **dict.fromkeys(limits, none))
+    says(r"^maxMessageSize=\d{8}", "mqproxy -p")
+    for key in limits[1:]:
+        says(rf"^{key}=\d{{10}}", "mqbroker --enable-proxy -p")
+
 for key, value in dict(authenticationWhitelist="x", authorizationProvider="x", tlsCertPath="none.crt", authenticationEnabled="perhaps").items():
     configure(**{key: value})
     says(f"rmq-proxy.json: {key} ", "mqproxy -p")

@@ -69,6 +69,15 @@ static const char *const same[] = {
     "proxyAdminRequireAuth",
 };
 
+/* Limits of Java's proxy that mean "none" at 0 or below, and the values that stand for that here. */
+static const char *const no_limit[][2] = {
+    {"maxMessageSize", "16711680"}, /* what a frame has room for */
+    {"maxMessageGroupSize", "2147483647"},
+    {"maxDelayTimeMills", "0"},
+    {"maxTransactionRecoverySecond", "2147483647"},
+    {"maxInvisibleTimeMills", "2147483647000"},
+};
+
 /* Keys that are read by the functions below. */
 static const char understood[] = "rocketMQClusterName,proxyMode,brokerConfigPath,enableACL,authenticationEnabled,"
                                  "authorizationEnabled,tlsTestModeEnable,tlsCertPath,tlsKeyPath,tlsKeyPassword";
@@ -240,6 +249,15 @@ static const char *our_key(const struct proxy_file *f, const struct server_conf 
     return NULL;
 }
 
+static struct str our_value(const char *key, struct str theirs)
+{
+    int64_t number;
+    for (size_t i = 0; i < sizeof no_limit / sizeof no_limit[0]; i++)
+        if (strcmp(key, no_limit[i][0]) == 0 && str_to_i64(theirs, &number) && number <= 0)
+            return str_from(no_limit[i][1]);
+    return theirs;
+}
+
 int proxy_file_apply(struct proxy_file *f, struct server_conf *c, struct err *err)
 {
     const char *idle = "";
@@ -251,7 +269,7 @@ int proxy_file_apply(struct proxy_file *f, struct server_conf *c, struct err *er
         bool is_read = ours && member->kind != JSON_OBJECT;
         for (struct str rest = str_from(understood), one; str_split(&rest, ',', &one);)
             is_read |= str_ieq(one, key);
-        if (ours && set(f, c, ours, json_text(member), err))
+        if (ours && set(f, c, ours, our_value(ours, json_text(member)), err))
             return -1;
         if (!is_read && (strcasestr(name, "auth") || strcasestr(name, "acl") || strcasestr(name, "tls")))
             warn(f, key,
