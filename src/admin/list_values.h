@@ -4,8 +4,9 @@
 
 #include "base/json/json.h"
 
-/* Warns on stderr of each number or boolean of the entries that cannot be read, such as "n/a" or null. name: the member with an
- * entry's name. numbers, booleans: members, separated by commas. */
-void list_warn_of_unreadable(const struct json *list, const char *name, const char *numbers, const char *booleans);
+/* Refuses a number or boolean of the entries that cannot be read, such as "n/a" or null. name: the
+ * member with an entry's name. numbers, booleans: members, separated by commas. */
+int list_check_values(const struct json *list, const char *name, const char *numbers, const char *booleans,
+                      struct err *err);
 
 #endif

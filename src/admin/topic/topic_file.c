@@ -26,7 +26,8 @@ static int parse_json(struct arena *arena, struct str text, struct rmq_topic_cha
     bool exported = list->kind == JSON_OBJECT && json_get(list, "topicConfigTable");
     if (list->kind == JSON_OBJECT)
         list = json_get(list, exported ? "topicConfigTable" : "topicConfigList");
-    list_warn_of_unreadable(list, "topicName", "readQueueNums,writeQueueNums,perm,topicSysFlag", "order");
+    if (list_check_values(list, "topicName", "readQueueNums,writeQueueNums,perm,topicSysFlag", "order", err))
+        return -1;
     *out = need(arena_calloc(arena, ((list ? list->count : 0) + 1) * sizeof **out));
     JSON_EACH(item, list) {
         struct rmq_topic_change *t = &(*out)[(*count)++];

@@ -22,9 +22,10 @@ def edited_export():
 
 def lists():
     for command, entry, member in (("updateTopicList", {"topicName": "t"}, "readQueueNums"), ("updateSubGroupList", {"groupName": "g"}, "retryMaxTimes")):
-        for value, warns in (("n/a", True), (None, True), (4, False), ("4", False)):
+        for value, is_refused in (("n/a", True), (float("nan"), True), (None, True), (4, False), ("4", False)):
             Path("list.json").write_text(json.dumps([{**entry, member: value}]))
-            assert (f"warning: {member} of" in crocket(f"admin {command} -c DefaultCluster -f list.json").stderr) == warns, (command, value)
+            done = crocket(f"admin {command} -c DefaultCluster -f list.json", check=False)
+            assert (done.returncode != 0) == (f"{member} of" in done.stderr) == is_refused, done
 
 
 def protected_context():
