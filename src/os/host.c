@@ -22,18 +22,25 @@ static bool is_private(const uint8_t *a)
     return a[0] == 10 || (a[0] == 172 && a[1] >= 16 && a[1] < 32) || (a[0] == 192 && a[1] == 168);
 }
 
+static bool is_link_local(const uint8_t *a)
+{
+    return a[0] == 169 && a[1] == 254;
+}
+
 /* Returns whether the address is link-local, or in the range that carriers and private overlay networks share
  * (100.64.0.0/10). */
 static bool is_limited(const uint8_t *a)
 {
-    return (a[0] == 169 && a[1] == 254) || (a[0] == 100 && a[1] >= 64 && a[1] < 128);
+    return is_link_local(a) || (a[0] == 100 && a[1] >= 64 && a[1] < 128);
 }
 
 /* Returns whether the interface belongs to containers or virtual machines. */
 static bool is_of_containers(const char *name)
 {
-    static const char *const prefixes[] = {"docker", "br-",    "veth",  "virbr", "cni",   "flannel", "cali",
-                                           "weave",  "podman", "lxcbr", "lxdbr", "vmnet", "vboxnet", "nerdctl"};
+    static const char *const prefixes[] = {"docker",  "br-",          "veth",      "virbr",       "cni",
+                                           "flannel", "cali",         "weave",     "podman",      "lxcbr",
+                                           "lxdbr",   "vmnet",        "vboxnet",   "nerdctl",     "cilium_",
+                                           "tunl",    "vxlan.calico", "kube-ipvs", "nodelocaldns"};
     for (size_t i = 0; i < sizeof prefixes / sizeof prefixes[0]; i++)
         if (strncmp(name, prefixes[i], strlen(prefixes[i])) == 0)
             return true;
@@ -97,6 +104,43 @@ void host_ipv4(uint8_t out[4])
     struct host_interface list[64];
     const struct host_interface *best = host_best_interface(list, host_interfaces(list, 64));
     memcpy(out, best ? best->ipv4 : loopback, 4);
+}
+
+/* A host without IPv4 may still have such addresses for its containers, or a link-local one as a pod on AWS does. */
+static bool has_own_ipv4(void)
+{
+    struct host_interface list[64];
+    for (size_t i = host_interfaces(list, 64); i-- > 0;)
+        if (!list[i].loopback && !is_of_containers(list[i].name) && !is_link_local(list[i].ipv4))
+            return true;
+    return false;
+}
+
+static bool find_ipv6(char out[HOST_ADDRESS])
+{
+    struct ifaddrs *all;
+    bool found = false;
+    if (getifaddrs(&all))
+        return false;
+    for (const struct ifaddrs *i = all; i && !found; i = i->ifa_next) {
+        struct sockaddr_in6 in;
+        if (i->ifa_addr == NULL || i->ifa_addr->sa_family != AF_INET6 || !(i->ifa_flags & IFF_UP) ||
+            (i->ifa_flags & IFF_LOOPBACK) || is_of_containers(i->ifa_name))
+            continue;
+        memcpy(&in, i->ifa_addr, sizeof in);
+        found = !IN6_IS_ADDR_LINKLOCAL(&in.sin6_addr) && inet_ntop(AF_INET6, &in.sin6_addr, out, HOST_ADDRESS);
+    }
+    freeifaddrs(all);
+    return found;
+}
+
+void host_address(char out[HOST_ADDRESS])
+{
+    uint8_t ipv4[4];
+    if (!has_own_ipv4() && find_ipv6(out))
+        return;
+    host_ipv4(ipv4);
+    inet_ntop(AF_INET, ipv4, out, HOST_ADDRESS);
 }
 
 /* ---- process, randomness, systemd ---- */

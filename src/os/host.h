@@ -19,6 +19,9 @@ size_t host_interfaces(struct host_interface *out, size_t max); /* returns their
 const struct host_interface *host_best_interface(const struct host_interface *list, size_t count);
 /* Gets the address of this host's best interface, or 127.0.0.1 without one. */
 void host_ipv4(uint8_t out[4]);
+/* Gets that address as text, or an IPv6 address without brackets if others cannot reach this host over IPv4. */
+enum { HOST_ADDRESS = 46 };
+void host_address(char out[HOST_ADDRESS]);
 int32_t host_pid(void);
 /* Gets the id of this boot of the machine: a new id means that everything in memory was lost. "" if unknown. */
 void host_boot_id(char out[40]);

@@ -22,10 +22,12 @@ struct machine_drain {
     bool all_stop;
 };
 
-/* A pod knows only the first part of its name. */
+/* A pod knows only the first part of its name, and its IPv6 address without brackets. */
 static bool is_on(struct str address, struct str machine)
 {
     struct str host = address_host(address), rest = host, first;
+    if (host.len > 2 && host.ptr[0] == '[' && str_eq(str_make(host.ptr + 1, host.len - 2), machine))
+        return true;
     return str_eq(host, machine) || (str_split(&rest, '.', &first) && str_eq(first, machine));
 }
 

@@ -82,6 +82,7 @@ static void the_address_that_others_reach_is_chosen(void **state)
         {"eth0", {LOOPBACK, TAILSCALE, LAN}},
         {"eth0", {LOOPBACK, OVERLAY, VPN, DOCKER, LAN}},
         {"eth0", {LOOPBACK, COMPOSE, LINK_ONLY, BRIDGED, LAN}},
+        {"eth0", {LOOPBACK, {"cilium_host", {240, 0, 0, 1}}, {"tunl0", {172, 100, 0, 1}}, LAN}},
         {"eth1", {LOOPBACK, LAN, PUBLIC_IP}},
         {"br0", {LOOPBACK, DOCKER, BRIDGED, VPN}},
         {"tun0", {LOOPBACK, VPN, DOCKER}}, /* nothing better is there */

@@ -7,6 +7,7 @@
 #include "os/host.h"
 #include "store/checkpoint.h"
 
+#include <arpa/inet.h>
 #include <errno.h>
 #include <limits.h>
 #include <stdio.h>
@@ -69,9 +70,11 @@ int server_conf_check_log(const struct server_conf *c, struct err *err)
     if (exists_any(str_from(log)) || exists_any(str_from(c->store.readOnlyCommitLogStorePaths)) ||
         fs_list_sorted(fs_real(), queues, true, &topics, &n))
         return 0;
+    bool has_topic = n > 1 || (n == 1 && strcmp(topics[0], "lost+found") != 0);
     fs_names_free(topics, n);
-    return n ? err_set(err, ENOENT, "the commit log %s does not exist, but " CHECKPOINT_LOG_ADVICE, log, queues, queues)
-             : 0;
+    return has_topic ? err_set(err, ENOENT, "the commit log %s does not exist, but " CHECKPOINT_LOG_ADVICE, log, queues,
+                               queues)
+                     : 0;
 }
 
 /* Checks that the ports do not overlap. The broker also listens on its port - 2. */
@@ -243,6 +246,18 @@ static int complete_controller(struct server_conf *c, struct err *err)
     return server_conf_check_memory(c, err);
 }
 
+/* Puts an IPv6 address in brackets, as a port will follow it. A host of --peers stays as it is written there, because the
+ * machines compare it with their lists. */
+static void add_brackets(struct server_conf *c, char **host)
+{
+    char text[INET6_ADDRSTRLEN + 2];
+    if (*host == NULL || inet_pton(AF_INET6, *host, &(struct in6_addr){0}) != 1 ||
+        (c->machines.count && strcmp(*host, c->machines.list[c->machines.self].host) == 0))
+        return;
+    snprintf(text, sizeof text, "[%s]", *host);
+    server_conf_text(c, host, text);
+}
+
 static void complete_addresses(struct server_conf *c)
 {
     const char *names = getenv("NAMESRV_ADDR");
@@ -252,14 +267,17 @@ static void complete_addresses(struct server_conf *c)
         return;
     if (is_wildcard(c->listen))
         server_conf_text(c, &c->listen, "0.0.0.0");
+    add_brackets(c, &c->listen);
+    if (c->no_memory)
+        return;
     server_conf_text(c, &c->broker.bindAddress, c->listen);
     if (is_empty(c->broker.brokerIP1)) {
-        char ip[64];
-        uint8_t a[4];
-        host_ipv4(a);
-        snprintf(ip, sizeof ip, "%u.%u.%u.%u", a[0], a[1], a[2], a[3]);
+        char ip[HOST_ADDRESS];
+        host_address(ip);
         server_conf_text(c, &c->broker.brokerIP1, is_wildcard(c->listen) ? ip : c->listen);
     }
+    add_brackets(c, &c->broker.brokerIP1);
+    add_brackets(c, &c->broker.brokerIP2);
     if (is_empty(c->broker.brokerIP2))
         server_conf_text(c, &c->broker.brokerIP2, c->broker.brokerIP1);
     if (is_empty(c->broker.namesrvAddr) && !(c->roles & SERVER_NAMESRV) && !is_empty(names))
