@@ -338,7 +338,8 @@ void fs_names_free(char **names, size_t count)
 
 static int remove_tree(const struct fs *fs, const char *path, const struct fs_stat *parent);
 
-static int remove_entries(const struct fs *fs, const char *path, const struct fs_stat *st, bool dirs)
+/* is_disk: NULL, or the folder lost+found stays, and *is_disk is set if there is one. */
+static int remove_entries(const struct fs *fs, const char *path, const struct fs_stat *st, bool dirs, bool *is_disk)
 {
     char **names;
     size_t count;
@@ -347,6 +348,10 @@ static int remove_entries(const struct fs *fs, const char *path, const struct fs
         return r;
     for (size_t i = 0; i < count && r == 0; i++) {
         char sub[FS_PATH_SIZE];
+        if (is_disk && strcmp(names[i], "lost+found") == 0) {
+            *is_disk = true;
+            continue;
+        }
         r = fs_path(sub, "%s/%s", path, names[i]);
         if (r == 0)
             r = dirs ? remove_tree(fs, sub, st) : fs->unlink(fs, sub);
@@ -355,10 +360,10 @@ static int remove_entries(const struct fs *fs, const char *path, const struct fs
     return r;
 }
 
-static int remove_content(const struct fs *fs, const char *path, const struct fs_stat *st)
+static int remove_content(const struct fs *fs, const char *path, const struct fs_stat *st, bool *is_disk)
 {
-    int r = remove_entries(fs, path, st, true);
-    return r ? r : remove_entries(fs, path, st, false);
+    int r = remove_entries(fs, path, st, true, is_disk);
+    return r ? r : remove_entries(fs, path, st, false, NULL);
 }
 
 static int remove_tree(const struct fs *fs, const char *path, const struct fs_stat *parent)
@@ -371,7 +376,7 @@ static int remove_tree(const struct fs *fs, const char *path, const struct fs_st
         return fs->unlink(fs, path);
     if (parent && st.device != parent->device)
         return -EXDEV;
-    r = remove_content(fs, path, &st);
+    r = remove_content(fs, path, &st, NULL);
     return r ? r : fs->rmdir(fs, path);
 }
 
@@ -386,5 +391,12 @@ int fs_clear_tree(const struct fs *fs, const char *path)
     int r = fs->stat(fs, path, &st);
     if (r)
         return r == -ENOENT ? 0 : r;
-    return st.is_link && st.is_dir ? remove_content(fs, path, &st) : fs_remove_tree(fs, path);
+    if (!st.is_dir)
+        return fs->unlink(fs, path);
+    bool is_disk = false;
+    r = remove_content(fs, path, &st, &is_disk);
+    if (r || st.is_link || is_disk)
+        return r;
+    r = fs->rmdir(fs, path);
+    return r == -EBUSY ? 0 : r; /* a mount point stays too, and is empty now */
 }

@@ -110,10 +110,11 @@ static int delete_topic(struct admin *a, struct err *err)
         output_i64(&a->out, "messages:", "deletedMessages", stats.stored);
     if (n)
         output_str(&a->out, "read by:", "groups", need_str(arena_join(&a->client.arena, ", ", groups, n)));
+    const char *quote = strchr(p.name, '|') ? "'" : ""; /* no other character of a name means something to a shell */
     return p.plan.is_final
                ? 0
-               : output_line(&a->out, "While it is in the trash, this brings it back: crocket restore topic %s",
-                             p.name);
+               : output_line(&a->out, "While it is in the trash, this brings it back: crocket restore topic %s%s%s",
+                             quote, p.name, quote);
 }
 
 static const struct arg_option cluster_options[] = {{OPT_PLAIN_CLUSTER}};

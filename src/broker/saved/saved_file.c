@@ -169,6 +169,8 @@ int saved_file_load_as(const char *path, const struct saved_shape *members, stru
     enum loaded file = load_one(path, members, arena, out, &first);
     if (file == LOADED)
         return 0;
+    if (file == FAILED && first.code == EACCES)
+        return err_set(err, EACCES, "%s", first.text);
     if (file == FAILED)
         return err_set(err, first.code,
                        "%s; fix that and start again. If the disk has lost the file, remove it to use %s", first.text,

@@ -277,6 +277,8 @@ static int each_in(const struct fs *fs, const char *dir, const struct shared *sh
     for (size_t i = 0; i < n && r == 0; i++) {
         char path[FS_PATH_SIZE];
         struct lister l = {shared, fs, dir, topics[i], entry_size, fn, arg, err};
+        if (strcmp(topics[i], "lost+found") == 0)
+            continue;
         if (fs_path(path, "%s/%s", dir, topics[i]))
             r = err_sys(err, ENAMETOOLONG, "cannot list the consume queue folder %s", dir);
         else if ((r = fs->list(fs, path, visit_queue, &l)) == -ENOENT)

@@ -88,6 +88,8 @@ static void load_topics(void *arg)
     while (l->result == 0 && !atomic_load(l->stop) && (i = atomic_fetch_add(l->taken, 1)) < l->n_topics) {
         char path[FS_PATH_SIZE];
         l->topic = l->topics[i];
+        if (strcmp(l->topic, "lost+found") == 0) /* of a disk that is mounted here; only root can read it */
+            continue;
         l->result = fs_path(path, "%s/%s", l->set->dir, l->topic);
         if (l->result == 0)
             l->result = l->set->fs->list(l->set->fs, path, add_queue, l);

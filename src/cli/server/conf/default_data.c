@@ -53,6 +53,10 @@ void default_data_explain(const char *dir, struct err *err)
         err_set(err, why.code,
                 "%s. This user may not write to %s: change its owner, or choose another folder with --data", why.text,
                 at);
+    else if (why.code == EACCES && strstr(why.text, dir))
+        err_set(err, why.code,
+                "%s. If another user, such as root, has run a server here, take the files back: chown -R %u %s",
+                why.text, (unsigned)geteuid(), dir);
 }
 
 void default_data(struct server_conf *c, const char *command)
