@@ -4,7 +4,7 @@ import re
 
 from harness.isolation import skip
 from harness.machines import Host, make_bridge, run
-from harness.servers import CROCKET, crocket, output, says, servers
+from harness.servers import CROCKET, crocket, says, servers, will_say
 
 AT = "2001:db8::1"
 NAMES = f"-n [{AT}]:9876"
@@ -27,9 +27,11 @@ host.run("ip", "-4", "addr", "flush", "dev", "eth0")
 host.run("ip", "addr", "add", "169.254.172.2/22", "dev", "eth0")
 
 for listen in "0.0.0.0", AT:
+    servers.stop()
     server = servers.start("server", f"server --data data --listen {listen}", inside=host.inside, mappedFileSizeCommitLog=1 << 20)
     says(rf"advertised +\[{AT}\]:10911", server.log)
     crocket(f"send orders -m {listen} {NAMES}")
     says(f" {listen}$", f"tail orders --from-beginning --end {NAMES}")
-    assert "know no broker" not in output(f"admin switchMaster -m {AT} -w 0 {NAMES}")
-    assert server.end() == 0
+
+# The command finds the machine without brackets, although a single server has nothing to switch.
+will_say("has no controllers", servers.spawn("switch", f"admin switchMaster -m {AT} -w 0 {NAMES}").log)
