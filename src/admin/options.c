@@ -1,11 +1,13 @@
 #include "admin/admin_int.h"
 #include "admin/print/time_text.h"
+#include "base/secret_text.h"
 #include "os/saved_text.h"
 
 #include "base/need.h"
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <unistd.h>
 
 enum { FILE_MAX = 64 << 20 };
 
@@ -20,24 +22,63 @@ struct str admin_text(struct admin *a, const char *name)
     return str_from(admin_option(a, name));
 }
 
-/* It may be a pipe. */
-int admin_file(struct admin *a, const char *path, struct str *text, struct err *err)
+/* Reads to the end of a file or a pipe. */
+static int read_bytes(FILE *f, const char *name, struct buf *bytes, struct err *err)
 {
-    struct buf bytes = {0}, utf8 = {0};
     char block[4096];
+    for (size_t n; bytes->len <= FILE_MAX && (n = fread(block, 1, sizeof block, f)) > 0;)
+        buf_add(bytes, block, n);
+    if (ferror(f))
+        return err_sys(err, errno, "cannot read %s", name);
+    return bytes->len > FILE_MAX ? err_sys(err, EFBIG, "cannot read %s", name) : 0;
+}
+
+static int read_file(const char *path, struct buf *bytes, struct err *err)
+{
     FILE *f = fopen(path, "re");
     if (f == NULL)
         return err_sys(err, errno, "cannot read %s", path);
-    for (size_t n; bytes.len <= FILE_MAX && (n = fread(block, 1, sizeof block, f)) > 0;)
-        buf_add(&bytes, block, n);
-    int code = bytes.len > FILE_MAX ? EFBIG : 0;
-    code = ferror(f) ? errno : code;
+    int rc = read_bytes(f, path, bytes, err);
     fclose(f);
-    if (code == 0)
+    return rc;
+}
+
+int admin_file(struct admin *a, const char *path, struct str *text, struct err *err)
+{
+    struct buf bytes = {0}, utf8 = {0};
+    int rc = read_file(path, &bytes, err);
+    if (rc == 0)
         saved_text_decode(&utf8, need_text(&bytes));
     *text = need_str(buf_keep(&utf8, &a->client.arena));
     buf_free(&bytes);
-    return code ? err_sys(err, code, "cannot read %s", path) : 0;
+    return rc;
+}
+
+/* A person at a terminal ends the secret with the line. */
+static int read_input(struct buf *bytes, struct err *err)
+{
+    if (!isatty(STDIN_FILENO))
+        return read_bytes(stdin, "standard input", bytes, err);
+    for (int c; (c = getchar()) != EOF && c != '\n';)
+        buf_add_byte(bytes, (uint8_t)c);
+    return 0;
+}
+
+int admin_secret(struct admin *a, const char *path, struct str *secret, struct err *err)
+{
+    struct buf bytes = {0};
+    int rc = path ? read_file(path, &bytes, err) : read_input(&bytes, err);
+    if (rc == 0)
+        rc = secret_text(need_text(&bytes), path ? path : "standard input", secret, err);
+    if (rc == 0)
+        *secret = str_from(need(arena_strz(&a->client.arena, *secret)));
+    buf_free(&bytes);
+    return rc;
+}
+
+bool admin_is_one_line(struct str text)
+{
+    return text.len && str_find(text, STR_LIT("\n")) < 0 && str_find(text, STR_LIT("\r")) < 0;
 }
 
 bool admin_flag(struct admin *a, const char *name, bool otherwise)

@@ -5,8 +5,8 @@
 #include "client/credentials.h"
 
 #include "base/json/json.h"
+#include "base/secret_text.h"
 #include "os/fs.h"
-#include "os/saved_text.h"
 #include "wire/remoting/signature.h"
 #include <ctype.h>
 #include <errno.h>
@@ -38,14 +38,15 @@ static struct str read_value(struct str v)
 /* Returns the value of "key: value" or "key=value". The last one counts, as in Java's tools. */
 static struct str value_of(struct str text, const char *key)
 {
-    struct str line, found = STR_NULL;
-    while (str_split(&text, '\n', &line)) {
-        size_t end = 0;
-        while (end < line.len && line.ptr[end] != ':' && line.ptr[end] != '=')
-            end++;
-        if (end < line.len && str_eqz(str_trim(str_make(line.ptr, end)), key))
-            found = read_value(str_trim(str_skip(line, end + 1)));
-    }
+    struct str lines, line, found = STR_NULL;
+    while (str_split(&text, '\n', &lines))
+        while (str_split(&lines, '\r', &line)) {
+            size_t end = 0;
+            while (end < line.len && line.ptr[end] != ':' && line.ptr[end] != '=')
+                end++;
+            if (end < line.len && str_eqz(secret_text_trim(str_make(line.ptr, end)), key))
+                found = read_value(secret_text_trim(str_skip(line, end + 1)));
+        }
     return found;
 }
 
@@ -56,40 +57,57 @@ static int sign_as(struct str access_key, struct str secret_key, struct err *err
     return err_set(err, ENOMEM, "out of memory for the access key");
 }
 
-int rmq_credentials_load(const char *path, struct arena *a, struct str *access_key, struct str *secret_key)
+int rmq_credentials_use(struct str access_key, struct str secret_key, struct err *err)
 {
-    struct buf text = {0};
+    struct str name = secret_text_trim(access_key), secret = secret_text_trim(secret_key);
+    if (sign_as(name, secret, err))
+        return -1;
+    if (secret.len && secret.len != secret_key.len)
+        rem_sign_also(name, secret_key);
+    return 0;
+}
+
+int rmq_credentials_load(const char *path, struct arena *a, struct str *access_key, struct str *secret_key,
+                         struct err *err)
+{
+    struct str ignored;
     char *data;
     size_t n;
     int r = fs_load(fs_real(), path, FILE_MAX, &data, &n);
     if (r)
-        return r;
-    saved_text_decode(&text, str_make(data, n)); /* handles a byte order mark, which would hide the first key */
+        return err_sys(err, -r, "cannot read the access key from %s", path);
+    struct str text = str_make(data, n);
+    *access_key = arena_str(a, value_of(text, "accessKey"));
+    *secret_key = arena_str(a, value_of(text, "secretKey"));
+    /* Comments may be in any code page. In UTF-16 and UTF-32, which have zero bytes, no key is found at all. */
+    bool refused = (str_find(text, STR_LIT("\0")) >= 0 && secret_text(text, path, &ignored, err)) ||
+                   secret_text(*access_key, path, &ignored, err) || secret_text(*secret_key, path, &ignored, err);
     free(data);
-    r = buf_ok(&text) ? 0 : -ENOMEM;
-    *access_key = arena_str(a, value_of(buf_str(&text), "accessKey"));
-    *secret_key = arena_str(a, value_of(buf_str(&text), "secretKey"));
-    buf_free(&text);
-    return r;
+    if (refused)
+        return -1;
+    return arena_ok(a) ? 0 : err_set(err, ENOMEM, "out of memory for the access key");
 }
 
 int rmq_credentials(struct err *err)
 {
-    const char *name = getenv("ROCKETMQ_ACCESS_KEY"), *secret = getenv("ROCKETMQ_SECRET_KEY");
+    struct str name = str_from(getenv("ROCKETMQ_ACCESS_KEY")), secret = str_from(getenv("ROCKETMQ_SECRET_KEY")),
+               ignored;
     const char *home = getenv("ROCKETMQ_HOME");
     struct arena a = {0};
-    struct str access_key, secret_key;
     char path[FS_PATH_SIZE];
-    if (name && secret) /* trim the name: Kubernetes may read it from a file, with the line end */
-        return sign_as(str_trim(str_from(name)), str_from(secret), err);
+    if (!str_is_null(name) && !str_is_null(secret)) {
+        if (secret_text(name, "the variable ROCKETMQ_ACCESS_KEY", &ignored, err) ||
+            secret_text(secret, "the variable ROCKETMQ_SECRET_KEY", &ignored, err))
+            return -1;
+        return rmq_credentials_use(name, secret, err);
+    }
     if (home == NULL || fs_path(path, "%s/conf/tools.yml", home))
         return 0;
-    int r = rmq_credentials_load(path, &a, &access_key, &secret_key);
-    if (r == -ENOENT)
-        return 0;
-    if (r)
-        return err_sys(err, -r, "cannot read the access key from %s", path);
-    r = sign_as(access_key, secret_key, err);
+    int r = rmq_credentials_load(path, &a, &name, &secret, err);
+    if (r == 0)
+        r = rmq_credentials_use(name, secret, err);
+    else if (err->code == ENOENT)
+        r = 0;
     arena_free(&a);
     return r;
 }

@@ -10,6 +10,7 @@
 
 #include "base/codec/deflate.h"
 #include "base/log.h"
+#include "base/secret_text.h"
 #include "message/message.h"
 #include "net/tls/tls.h"
 #include "os/host.h"
@@ -139,12 +140,30 @@ static void make_client_id(const struct client_conf *c, unsigned core, char *out
              *unit ? "@" : "", unit);
 }
 
+/* *out stays NULL without keys. The secret also signs as it is written, as in rmq_credentials_use. */
+static int make_signer(const struct client_conf *c, struct rem_signer **out, struct err *err)
+{
+    struct str name = str_from(setting(c->accessKey, "ROCKETMQ_ACCESS_KEY", NULL)), secret;
+    const struct str written = str_from(setting(c->secretKey, "ROCKETMQ_SECRET_KEY", NULL));
+    if (str_is_null(name) || str_is_null(written))
+        return 0;
+    if (secret_text(name, "accessKey or ROCKETMQ_ACCESS_KEY", &name, err) ||
+        secret_text(written, "secretKey or ROCKETMQ_SECRET_KEY", &secret, err))
+        return -1;
+    struct rem_signer *s = rem_signer_new(name, secret);
+    if (s == NULL || (secret.len != written.len && !rem_signer_add(s, written))) {
+        rem_signer_free(s);
+        return err_set(err, ENOMEM, "out of memory for the access key");
+    }
+    *out = s;
+    return 0;
+}
+
 static struct core *new_core(const struct client_conf *c, const struct tls_conf *tls, unsigned number, bool driven,
                              struct err *err)
 {
     char client_id[300];
-    const char *name = setting(c->accessKey, "ROCKETMQ_ACCESS_KEY", NULL),
-               *secret = setting(c->secretKey, "ROCKETMQ_SECRET_KEY", NULL);
+    struct rem_signer *signer = NULL;
     struct core_conf conf = {
         .namesrv = setting(c->namesrvAddr, "NAMESRV_ADDR", "127.0.0.1:9876"),
         .client_id = client_id,
@@ -159,11 +178,11 @@ static struct core *new_core(const struct client_conf *c, const struct tls_conf 
     make_client_id(c, number, client_id, sizeof client_id);
     if (tls->enable && (conf.tls = tls_client_new(tls, err)) == NULL)
         return NULL;
-    if (name && secret && (conf.signer = rem_signer_new(str_from(name), str_from(secret))) == NULL) {
+    if (make_signer(c, &signer, err)) {
         tls_client_free(conf.tls);
-        err_set(err, ENOMEM, "out of memory for the access key");
         return NULL;
     }
+    conf.signer = signer;
     return core_new(&conf, err);
 }
 

@@ -10,6 +10,7 @@
 
 #include "base/arena.h"
 #include "base/json/json.h"
+#include "base/secret_text.h"
 #include "base/time_read.h"
 #include "os/clock.h"
 #include "os/fs.h"
@@ -278,9 +279,11 @@ static int read_token(const char *path, struct buf *out, struct err *err)
     int r = fs_load(fs_real(), path, FILE_MAX, &text, &len);
     if (r)
         return err_sys(err, -r, "cannot read the token in %s", path);
-    buf_add_str(out, str_trim(str_make(text, len)));
+    struct str token;
+    if ((r = secret_text(str_make(text, len), path, &token, err)) == 0)
+        buf_add_str(out, token);
     free(text);
-    return 0;
+    return r;
 }
 
 /* Reads the keys from a response of STS with status 200, which at Tencent may be a refusal. */
@@ -345,11 +348,13 @@ static int ask_container(const struct role_source *k, struct s3_key_pair *out, s
         url = whole;
     }
     if (file || token) {
+        struct str given;
         buf_add_lit(&header, "Authorization: ");
         if (file)
             rc = read_token(file, &header, err);
-        else
-            buf_add_str(&header, str_from(token));
+        else if ((rc = secret_text(str_from(token), "the variable AWS_CONTAINER_AUTHORIZATION_TOKEN", &given, err)) ==
+                 0)
+            buf_add_str(&header, given);
         buf_add_lit(&header, "\r\n");
     }
     if (rc == 0 && (rc = get(k, "GET", url, buf_str(&header), &text, err)) == 0)

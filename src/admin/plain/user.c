@@ -8,7 +8,7 @@
 #include <stdio.h>
 #include <sys/random.h>
 
-enum { SECRET_BYTES = 24, SECRET_MAX = 1024, CREATE_OPTIONS = 8 };
+enum { SECRET_BYTES = 24, CREATE_OPTIONS = 8 };
 
 /* "create" takes the first CREATE_OPTIONS. */
 static const struct arg_option options[] = {
@@ -87,12 +87,17 @@ const char *plain_new_secret(struct admin *a, struct err *err)
 /* Sets *out to NULL if the command neither names nor generates one. */
 static int read_secret(struct admin *a, bool generates, const char **out, struct err *err)
 {
-    char bytes[SECRET_MAX];
+    struct str secret;
     *out = admin_option(a, "secret");
     if (*out && strcmp(*out, "-") == 0) {
-        if (fgets(bytes, sizeof bytes, stdin) == NULL || str_blank(str_from(bytes)))
+        if (admin_secret(a, NULL, &secret, err))
+            return -1;
+        if (secret.len == 0)
             return err_set(err, ARGS_WRONG, "--secret - found no secret on standard input");
-        *out = PLAIN_TEXT(a, "%.*s", STR_ARG(str_trim(str_from(bytes))));
+        if (!admin_is_one_line(secret))
+            return err_set(err, ARGS_WRONG,
+                           "--secret - found several lines on standard input; give it only the secret");
+        *out = secret.ptr;
     } else if (*out == NULL && generates) {
         return (*out = plain_new_secret(a, err)) ? 0 : -1;
     }

@@ -101,6 +101,14 @@ void access_note_settled(struct access *a)
 
 /* ---- reading the configuration ---- */
 
+bool access_was_configured(const struct access *a, struct str name, struct str secret)
+{
+    for (const struct founder *f = a->founders; f < a->founders + FOUNDERS_MAX; f++)
+        if (f->settled && str_eqz(name, f->name))
+            return str_eqz(secret, f->settled);
+    return false;
+}
+
 bool access_configure(struct access *a, const struct user_info *user, enum configured_user which, struct refusal *no)
 {
     struct founder *f = access_founder(a, user->username);

@@ -13,6 +13,10 @@ enum {
     SIGNS_TEXT = 200,
 };
 
+/* A member of initAuthenticationUser: the secret as CROCKET_ADMIN has it, if secret_text has removed bytes from it. A user
+ * who is stored with those bytes keeps them, since RocketMQ's clients go on signing with them. */
+#define CONFIGURED_AS_WRITTEN "passwordAsWritten"
+
 enum configured_user {
     CONFIGURED_FIRST,       /* initAuthenticationUser */
     CONFIGURED_FOR_SERVERS, /* innerClientAuthenticationCredentials: servers sign their requests as this user */
@@ -21,6 +25,8 @@ enum configured_user {
 /* Creates the user unless it exists, and keeps it even if the master does not have it. Call before other threads use the
  * table. */
 bool access_configure(struct access *a, const struct user_info *user, enum configured_user which, struct refusal *no);
+/* Returns whether this is the secret that the user last got from the configuration. Call it before access_configure. */
+bool access_was_configured(const struct access *a, struct str name, struct str secret);
 /* Forgets the settled secrets of users whom the configuration no longer names. Call it after the last access_configure:
  * the file may be saved at any time after it is loaded, and has to keep them until then. */
 void access_forget_unconfigured(struct access *a);

@@ -6,6 +6,7 @@
 #include "base/codec/hmac.h"
 #include "base/json/json.h"
 #include "base/log.h"
+#include "broker/access/configured.h"
 #include "broker/broker_conf.h"
 #include <errno.h>
 #include <stdlib.h>
@@ -17,6 +18,7 @@ struct founders {
     struct {
         struct str name;
         struct hmac_key *key;
+        struct hmac_key *as_written; /* see CONFIGURED_AS_WRITTEN; NULL: none */
     } users[FOUNDERS];
 };
 
@@ -37,6 +39,9 @@ static bool read_all(struct founders *f, const struct broker_conf *c)
         f->users[i].name = json_str(json, from[i].name);
         bool is_user = !str_blank(f->users[i].name) && !str_blank(secret);
         if (!arena_ok(&f->arena) || why.code == ENOMEM || (is_user && (f->users[i].key = hmac_key_new(secret)) == NULL))
+            return false;
+        const struct str written = json_str(json, CONFIGURED_AS_WRITTEN);
+        if (is_user && written.len && (f->users[i].as_written = hmac_key_new(written)) == NULL)
             return false;
         if (!is_user)
             LOG(LOG_WARN, "server",
@@ -64,8 +69,10 @@ void founders_free(struct founders *f)
 {
     if (f == NULL)
         return;
-    for (int i = 0; i < FOUNDERS; i++)
+    for (int i = 0; i < FOUNDERS; i++) {
         hmac_key_free(f->users[i].key);
+        hmac_key_free(f->users[i].as_written);
+    }
     arena_free(&f->arena);
     free(f);
 }
@@ -77,8 +84,12 @@ bool founders_exist(const struct founders *f)
 
 bool founders_have_signed(const struct founders *f, const struct access_proof *p)
 {
-    for (int i = 0; i < FOUNDERS; i++)
-        if (f->users[i].key && str_eq(f->users[i].name, p->name) && access_has_signed(f->users[i].key, p))
+    for (int i = 0; i < FOUNDERS; i++) {
+        const struct hmac_key *key = f->users[i].key, *as_written = f->users[i].as_written;
+        if (key == NULL || !str_eq(f->users[i].name, p->name))
+            continue;
+        if (access_has_signed(key, p) || (as_written && access_has_signed(as_written, p)))
             return true;
+    }
     return false;
 }

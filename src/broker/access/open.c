@@ -19,9 +19,9 @@
 #include <stdlib.h>
 
 /* Reads the user in a value like {"username":"NAME","password":"SECRET"} into the arena. For a blank value the name is
- * null. */
-static int read_user(struct arena *arena, const char *key, const char *text, const char *name, const char *secret,
-                     struct user_info *out, struct err *err)
+ * null. a: the stored users, or NULL. */
+static int read_user(const struct access *a, struct arena *arena, const char *key, const char *text, const char *name,
+                     const char *secret, struct user_info *out, struct err *err)
 {
     struct err why;
     *out = (struct user_info){.type = STR_LIT("Super")};
@@ -30,6 +30,9 @@ static int read_user(struct arena *arena, const char *key, const char *text, con
     const struct json *json = json_parse(arena, arena_str(arena, str_from(text)), &why);
     out->username = json_str(json, name);
     out->password = json_str(json, secret);
+    const struct str written = json_str(json, CONFIGURED_AS_WRITTEN);
+    if (a && written.len && access_was_configured(a, out->username, written))
+        out->password = written;
     return str_blank(out->username) || str_blank(out->password)
                ? err_set(err, EINVAL, "%s must look like this: {\"%s\":\"NAME\",\"%s\":\"SECRET\"}", key, name, secret)
                : 0;
@@ -46,7 +49,7 @@ static int make_user(struct access *a, const char *key, const char *text, const 
     struct arena arena = {0};
     struct user_info u;
     struct refusal no = {.text = "out of memory"};
-    int r = read_user(&arena, key, text, name, secret, &u, err);
+    int r = read_user(a, &arena, key, text, name, secret, &u, err);
     if (r == 0 && !str_is_null(u.username) && !access_configure(a, &u, which, &no))
         r = err_set(err, EIO, "%s: %s", key, no.text);
     arena_free(&arena);
@@ -137,7 +140,7 @@ int broker_check_access(const struct broker_conf *c, bool replicated, const char
     int r = read_settings(c, replicated, config_path, plain, &conf, err);
     struct access *a = r ? NULL : access_new(&conf, err);
     if (a == NULL || ((c->aclEnable || migrates(c)) && plain_acl_read(&arena, plain, &accounts, err)) ||
-        read_user(&arena, FIRST_USER, &user, err) || read_user(&arena, SERVERS_USER, &user, err))
+        read_user(NULL, &arena, FIRST_USER, &user, err) || read_user(NULL, &arena, SERVERS_USER, &user, err))
         r = -1;
     access_free(a);
     arena_free(&arena);

@@ -6,7 +6,6 @@
 #include "client/credentials.h"
 #include "net/conn.h"
 #include "net/tls/tls.h"
-#include "wire/remoting/signature.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -93,12 +92,11 @@ static struct context_options take_words(const struct subcommand *s, int *argc, 
 /* Reads accessKey and secretKey from a file like mqadmin's tools.yml. */
 static int read_credentials(struct contexts *all, struct context *c, struct err *err)
 {
+    struct err why;
     if (str_is_null(c->credentials))
         return 0;
-    int rc = rmq_credentials_load(c->credentials.ptr, &all->arena, &c->access_key, &c->secret_key);
-    if (rc)
-        return err_sys(err, -rc, "cannot read the credentials of context %.*s in %.*s", STR_ARG(c->name),
-                       STR_ARG(c->credentials));
+    if (rmq_credentials_load(c->credentials.ptr, &all->arena, &c->access_key, &c->secret_key, &why))
+        return err_set(err, why.code, "the credentials of context %.*s: %s", STR_ARG(c->name), why.text);
     if (str_blank(c->access_key) || str_blank(c->secret_key))
         return err_set(err, EINVAL, "%.*s has no lines \"accessKey: NAME\" and \"secretKey: SECRET\"",
                        STR_ARG(c->credentials));
@@ -233,9 +231,8 @@ static int enter(struct contexts *all, struct context *c, const struct subcomman
     if (str_blank(c->namesrv))
         return err_set(err, EINVAL, "context %s has no name servers: write crocket context add %s -n ADDRS", entered,
                        entered);
-    if (read_credentials(all, c, err) || use_tls(c, err))
+    if (read_credentials(all, c, err) || use_tls(c, err) || rmq_credentials_use(c->access_key, c->secret_key, err))
         return -1;
-    need_ok(str_blank(c->access_key) || rem_sign_as(c->access_key, c->secret_key));
     if (!c->is_protected || yes)
         return 0;
     if (s->asks_at_once)

@@ -129,22 +129,34 @@ bool cert_is_from(const struct cert *c, const struct cert *issuer)
            X509_verify(c->certificate, X509_get0_pubkey(issuer->certificate)) == 1;
 }
 
+/* OpenSSL calls it only for an encrypted key. It asks on the terminal. */
+static int ask_password(char *to, int size, int writing, void *is_encrypted)
+{
+    *(bool *)is_encrypted = true;
+    return PEM_def_callback(to, size, writing, NULL);
+}
+
 int cert_read(struct cert *out, const char *certificate_path, const char *key_path, struct err *err)
 {
     ERR_clear_error();
     *out = (struct cert){0};
     BIO *c = BIO_new_file(certificate_path, "r"), *k = c ? BIO_new_file(key_path, "r") : NULL;
     const char *path = c ? key_path : certificate_path;
+    bool is_encrypted = false;
     if (k) {
         out->certificate = PEM_read_bio_X509(c, NULL, NULL, NULL);
         path = out->certificate ? key_path : certificate_path;
-        out->key = out->certificate ? PEM_read_bio_PrivateKey(k, NULL, NULL, NULL) : NULL;
+        out->key = out->certificate ? PEM_read_bio_PrivateKey(k, NULL, ask_password, &is_encrypted) : NULL;
     }
     BIO_free(c);
     BIO_free(k);
     if (out->key && X509_check_private_key(out->certificate, out->key) == 1)
         return 0;
+    bool lacks_password = is_encrypted && out->key == NULL;
     cert_free(out);
+    if (lacks_password)
+        return err_set(err, EINVAL, "the key %s is encrypted: run the command in a terminal, and type its password",
+                       path);
     return err_set(err, EINVAL, "cannot use %s: %s", path, tls_reason());
 }
 

@@ -83,12 +83,42 @@ int tls_try_file(const char *path, bool certificates, struct err *err)
     return certificates && first == NULL ? err_set(err, EINVAL, "%s has no certificate in PEM form", path) : 0;
 }
 
-static int give_password(char *to, int size, int writing, void *password)
+struct key_password {
+    const char *text;
+    bool was_asked; /* OpenSSL asks only for an encrypted key */
+};
+
+static int give_password(char *to, int size, int writing, void *arg)
 {
-    return password ? snprintf(to, (size_t)size, "%s", (char *)password) : 0;
+    struct key_password *p = arg;
+    p->was_asked = true;
+    int len = snprintf(to, (size_t)size, "%s", p->text ? p->text : "");
+    return len < size ? len : -1;
 }
 
-static int use_certificate(SSL_CTX *x, const struct tls_side *s, struct err *err)
+/* side: "server" or "client", as in the names of the settings. */
+static EVP_PKEY *read_key(const struct tls_side *s, const char *side, struct err *err)
+{
+    struct key_password password = {.text = s->password};
+    BIO *b = BIO_new_file(s->key, "r");
+    if (b == NULL) {
+        err_set(err, EINVAL, "cannot use the key %s: %s", s->key, tls_reason());
+        return NULL;
+    }
+    EVP_PKEY *key = PEM_read_bio_PrivateKey(b, NULL, give_password, &password);
+    BIO_free(b);
+    if (key)
+        return key;
+    if (!password.was_asked)
+        err_set(err, EINVAL, "%s has no private key in PEM form: check tls.%s.keyPath", s->key, side);
+    else if (is_set(s->password))
+        err_set(err, EINVAL, "the key %s is encrypted, and tls.%s.keyPassword is not its password", s->key, side);
+    else
+        err_set(err, EINVAL, "the key %s is encrypted: set tls.%s.keyPassword to its password", s->key, side);
+    return NULL;
+}
+
+static int use_certificate(SSL_CTX *x, const struct tls_side *s, const char *side, struct err *err)
 {
     if (!is_set(s->cert) && !is_set(s->key))
         return 0;
@@ -97,12 +127,14 @@ static int use_certificate(SSL_CTX *x, const struct tls_side *s, struct err *err
                        is_set(s->cert) ? "key" : "certificate");
     if (SSL_CTX_use_certificate_chain_file(x, s->cert) != 1)
         return err_set(err, EINVAL, "cannot use the certificate %s: %s", s->cert, tls_reason());
-    SSL_CTX_set_default_passwd_cb(x, give_password);
-    SSL_CTX_set_default_passwd_cb_userdata(x, s->password);
-    if (SSL_CTX_use_PrivateKey_file(x, s->key, SSL_FILETYPE_PEM) != 1)
-        return err_set(err, EINVAL, "cannot use the key %s with the certificate %s: %s", s->key, s->cert, tls_reason());
-    SSL_CTX_set_default_passwd_cb_userdata(x, NULL);
-    return 0;
+    EVP_PKEY *key = read_key(s, side, err);
+    if (key == NULL)
+        return -1;
+    int rc = 0;
+    if (SSL_CTX_use_PrivateKey(x, key) != 1)
+        rc = err_set(err, EINVAL, "cannot use the key %s with the certificate %s: %s", s->key, s->cert, tls_reason());
+    EVP_PKEY_free(key);
+    return rc;
 }
 
 static int load_authorities(SSL_CTX *x, const struct tls_side *s, struct err *err)
@@ -231,7 +263,7 @@ static SSL_CTX *server_context(const struct tls_conf *c, struct err *err)
     SSL_CTX_set_alpn_select_cb(x, choose_protocol, NULL);
     int rc = ask_clients(x, c, err);
     if (rc == 0 && (is_set(c->server.cert) || is_set(c->server.key)))
-        rc = use_certificate(x, &c->server, err);
+        rc = use_certificate(x, &c->server, "server", err);
     else if (rc == 0 && cert_make(&own, &(struct cert_wish){.use = CERT_SERVER, .name = "crocket", .days = 3650}, err))
         rc = -1;
     if (own.certificate &&
@@ -251,7 +283,7 @@ static SSL_CTX *client_context(const struct tls_conf *c, struct err *err)
     if (x == NULL)
         return NULL;
     SSL_CTX_set_verify(x, check ? SSL_VERIFY_PEER : SSL_VERIFY_NONE, NULL);
-    if (use_certificate(x, &c->client, err) == 0 && (!check || load_authorities(x, &c->client, err) == 0))
+    if (use_certificate(x, &c->client, "client", err) == 0 && (!check || load_authorities(x, &c->client, err) == 0))
         return x;
     SSL_CTX_free(x);
     return NULL;

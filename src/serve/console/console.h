@@ -25,6 +25,8 @@ struct console_conf {
 };
 
 int console_open(struct console **out, struct net_pool *pool, const struct console_conf *conf, struct err *err);
+/* Fails if console_open would refuse this secret_file. Does not create a missing one. */
+int console_check_secret_file(const char *path, struct err *err);
 /* Sets the brokers of /metrics. Returns when the former ones are no longer in use. c may be NULL. */
 void console_show_metrics(struct console *c, const struct metrics_page *page);
 uint16_t console_port(const struct console *c);

@@ -116,24 +116,31 @@ bool rem_signs_with(struct str secret_key)
     return same;
 }
 
-void rem_sign_also(struct str access_key, struct str secret_key)
+bool rem_signer_add(struct rem_signer *s, struct str secret_key)
 {
     static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
-    struct hmac_key *key = own && str_eq(own->access_key, access_key) ? hmac_key_new(secret_key) : NULL;
+    struct hmac_key *key = hmac_key_new(secret_key);
     if (key == NULL)
-        return;
+        return false;
     pthread_mutex_lock(&lock);
-    size_t n = own->other_count;
-    bool known = n == REM_OTHER_SECRETS || same_key(own->key, key);
+    size_t n = s->other_count;
+    bool known = n == REM_OTHER_SECRETS || same_key(s->key, key);
     for (size_t i = 0; i < n; i++)
-        known |= same_key(own->others[i], key);
+        known |= same_key(s->others[i], key);
     if (!known) {
-        own->others[n] = key;
-        atomic_store(&own->other_count, n + 1); /* last, since other threads sign meanwhile */
+        s->others[n] = key;
+        atomic_store(&s->other_count, n + 1); /* last, since other threads sign meanwhile */
     }
     pthread_mutex_unlock(&lock);
     if (known)
         hmac_key_free(key);
+    return true;
+}
+
+void rem_sign_also(struct str access_key, struct str secret_key)
+{
+    if (own && str_eq(own->access_key, access_key))
+        rem_signer_add(own, secret_key);
 }
 
 bool rem_frame_read_back(const struct rem_frame *f, struct buf *room, struct rem_command *out)

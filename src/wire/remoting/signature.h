@@ -31,6 +31,8 @@ struct rem_signer {
 /* Copies the keys; returns NULL when out of memory. */
 struct rem_signer *rem_signer_new(struct str access_key, struct str secret_key);
 void rem_signer_free(struct rem_signer *s); /* accepts NULL */
+/* Signs with this secret, too, unless it does so already. Returns false when out of memory. */
+bool rem_signer_add(struct rem_signer *s, struct str secret_key);
 
 /* Signs all requests that this process sends from now on. Call it before other threads start. Returns false when out of
  * memory. */

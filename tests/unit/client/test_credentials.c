@@ -22,8 +22,8 @@ static void keys_are_found_however_the_file_was_saved(void **state)
         BYTES("accessKey: admin\nsecretKey: secret\n"),
         BYTES("\xEF\xBB\xBF"
               "accessKey: admin\r\nsecretKey: 'secret'\r\n"),
-        BYTES("\xFF\xFE"
-              "a\0c\0c\0e\0s\0s\0K\0e\0y\0=\0a\0d\0m\0i\0n\0\r\0\n\0s\0e\0c\0r\0e\0t\0K\0e\0y\0=\0s\0e\0c\0r\0e\0t\0"),
+        BYTES("accessKey=admin\rsecretKey:\xC2\xA0'secret'"),
+        BYTES("# f\xFCr mich\naccessKey: admin\nsecretKey: secret # \xC3\xDC\xC2\xEB\n"),
         BYTES("accessKey: admin # mine\nsecretKey: \"secret\"   # it's \"new\"\n"),
         BYTES("accessKey: old\nsecretKey: older\n#accessKey: none\naccessKey: admin\nsecretKey: secret\n"),
 #undef BYTES
@@ -35,7 +35,7 @@ static void keys_are_found_however_the_file_was_saved(void **state)
         int file = mkstemp(path);
         assert_int_equal(write(file, files[i].bytes, files[i].len), files[i].len);
         close(file);
-        assert_int_equal(rmq_credentials_load(path, &a, &name, &secret), 0);
+        assert_int_equal(rmq_credentials_load(path, &a, &name, &secret, NULL), 0);
         if (!str_eqz(name, "admin") || !str_eqz(secret, "secret"))
             fail_msg("file %zu: \"%.*s\", \"%.*s\"", i, STR_ARG(name), STR_ARG(secret));
         arena_free(&a);
@@ -53,7 +53,7 @@ static void a_number_sign_may_be_a_part_of_a_secret(void **state)
     int file = mkstemp(path);
     assert_int_equal(write(file, text, sizeof text - 1), sizeof text - 1);
     close(file);
-    assert_int_equal(rmq_credentials_load(path, &a, &name, &secret), 0);
+    assert_int_equal(rmq_credentials_load(path, &a, &name, &secret, NULL), 0);
     assert_true(str_eqz(name, "a#1"));
     assert_true(str_eqz(secret, "#2 #3"));
     arena_free(&a);

@@ -18,6 +18,7 @@
 #include <arpa/inet.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <openssl/pem.h>
 #include <openssl/ssl.h>
 #include <stdatomic.h>
 #include <stdio.h>
@@ -637,6 +638,35 @@ static void settings_that_cannot_work_are_refused(void **state)
     }
 }
 
+static void a_key_that_cannot_be_read_is_explained(void **state)
+{
+    static const struct {
+        const char *file, *password, *why;
+    } rows[] = {
+        {"locked-key.pem", "", "is encrypted: set tls.server.keyPassword"},
+        {"locked-key.pem", "close-me", "tls.server.keyPassword is not its password"},
+        {"locked.pem", "", "has no private key in PEM form"},
+        {"locked-key.pem", "open-me", NULL},
+    };
+    struct cert own;
+    make(&own, "locked", CERT_SERVER, NULL);
+    BIO *b = BIO_new_file(in_dir("locked-key.pem"), "w");
+    assert_true(PEM_write_bio_PKCS8PrivateKey(b, own.key, EVP_aes_256_cbc(), "open-me", 7, NULL, NULL));
+    BIO_free(b);
+    cert_free(&own);
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        struct tls_conf conf = {0};
+        assert_int_equal(tls_conf_load(&conf, &err), 0);
+        assert_int_equal(tls_conf_set(&conf, STR_LIT("tls.server.certPath"), str_from(in_dir("locked.pem")), &err), 0);
+        assert_int_equal(tls_conf_set(&conf, STR_LIT("tls.server.keyPath"), str_from(in_dir(rows[i].file)), &err), 0);
+        assert_int_equal(tls_conf_set(&conf, STR_LIT("tls.server.keyPassword"), str_from(rows[i].password), &err), 0);
+        assert_int_equal(tls_try(&conf, &err), rows[i].why ? -1 : 0);
+        if (rows[i].why && strstr(err.text, rows[i].why) == NULL)
+            fail_msg("%s lacks %s", err.text, rows[i].why);
+        conf_free(&tls_conf_table, &conf);
+    }
+}
+
 static void java_options_are_taken(void **state)
 {
     struct tls_conf conf = {0};
@@ -742,6 +772,7 @@ int main(void)
         cmocka_unit_test(a_handshake_has_to_end),
         cmocka_unit_test(a_loop_connects_with_tls),
         cmocka_unit_test(settings_that_cannot_work_are_refused),
+        cmocka_unit_test(a_key_that_cannot_be_read_is_explained),
         cmocka_unit_test(java_options_are_taken),
         cmocka_unit_test(ciphers_have_java_names_too),
     };

@@ -11,6 +11,7 @@
 #include "admin/plain/file/scope.h"
 #include "admin/print/time_text.h"
 #include "admin/queues_wait.h"
+#include "base/secret_text.h"
 #include "base/time_read.h"
 #include "model/lane.h"
 #include "os/clock.h"
@@ -61,13 +62,14 @@ static int read_secret(struct admin *a, const struct file_entry *e, struct wordi
     const char *path = file.len ? PLAIN_TEXT(a, "%.*s%s", folder, e->path, file.ptr) : NULL;
     if (args_has(&a->args, "optional-secrets") && (path ? access(path, R_OK) != 0 : str_blank(secret)))
         return 0;
-    if (path && admin_file(a, path, &secret, err))
+    if (path && admin_secret(a, path, &secret, err))
         return -1;
     if (variable.len && str_is_null(secret))
         return err_set(err, EINVAL, "the variable %s is not set; it must have the secret of user %s", variable.ptr,
                        e->name.ptr);
-    secret = str_trim(secret);
-    if (secret.len == 0 || str_find(secret, STR_LIT("\n")) >= 0)
+    if (variable.len && secret_text(secret, PLAIN_TEXT(a, "the variable %s", variable.ptr), &secret, err))
+        return -1;
+    if (!admin_is_one_line(secret))
         return err_set(err, EINVAL, "the %s %s must have the secret of user %s as its only line",
                        file.len ? "file" : "variable", file.len ? file.ptr : variable.ptr, e->name.ptr);
     settings_put(w->arena, &w->wanted, STR_LIT(SET_SECRET), secret);

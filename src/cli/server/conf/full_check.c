@@ -3,6 +3,7 @@
 #include "broker/access/open.h"
 #include "message/delay_level.h"
 #include "net/trusted.h"
+#include "serve/console/console.h"
 #include "serve/remoting/registration/registration.h"
 
 static int check_addresses(const char *key, const char *list, struct err *err)
@@ -33,6 +34,10 @@ int full_check(const struct server_conf *c, struct err *err)
     if ((c->roles & SERVER_NAMESRV) && check_addresses("trustedAddresses", c->namesrv.trustedAddresses, err))
         return -1;
     if (check_addresses("legacyServers", c->broker.legacyServers, err))
+        return -1;
+    bool has_users = c->broker.authenticationEnabled || c->broker.aclEnable;
+    if (c->console_secret_file && c->console_port >= 0 && !has_users &&
+        console_check_secret_file(c->console_secret_file, err))
         return -1;
     return c->roles & SERVER_BROKER ? check_broker(c, err) : 0;
 }
