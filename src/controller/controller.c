@@ -508,9 +508,7 @@ static int set_folder(struct controller *c, struct err *err)
 
 static int begin_administration(struct controller *c, struct err *err)
 {
-    const struct administration_conf who = {.what = "controller",
-                                            .folder = c->conf.controllerStorePath,
-                                            .traces = {c->dir},
+    const struct administration_conf who = {.folder = c->conf.controllerStorePath,
                                             .from_anywhere = c->conf.administrationFromAnywhere,
                                             .addresses = c->conf.trustedAddresses};
     return administration_begin(&c->administration, &who, err);

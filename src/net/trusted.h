@@ -31,15 +31,12 @@ struct str net_address_host(const struct net_address *a, char text[64]);
 
 /*
  * Rules for who may change a server's configuration if it does not check users: the server's own machine, the addresses
- * in its configuration, or everyone. Servers with data folders from releases without this rule stay open to everyone;
- * all newer folders have a file access.json, which a server writes before any of the `traces`.
+ * in its configuration, or everyone.
  *
  * Ownership: administration_end frees the struct's memory. Thread-safe after administration_begin.
  */
 struct administration_conf {
-    const char *what;      /* kind of server, such as "name server", for messages */
     const char *folder;    /* data folder of the server */
-    const char *traces[4]; /* paths that exist only after a server has run; the rest is NULL */
     bool from_anywhere;    /* value of administrationFromAnywhere */
     const char *addresses; /* value of trustedAddresses; NULL if it is empty */
 };

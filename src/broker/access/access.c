@@ -1,7 +1,6 @@
 /* Creates access control from its configuration, and loads and saves its files. */
 #include "broker/access/access_int.h"
 
-#include "base/log.h"
 #include "broker/saved/saved_file.h"
 #include "os/fs.h"
 #include <errno.h>
@@ -36,7 +35,7 @@ static int read_conf(struct access *a, const struct access_conf *c, struct err *
             "authorizationEnabled=true needs authenticationEnabled=true: without it anyone can claim to be any user");
     a->authentication = c->authentication;
     a->authorization = c->authorization;
-    a->from_anywhere = c->administered_from_anywhere;
+    a->administration.open = c->administered_from_anywhere;
     if (read_codes(&a->without_login, "authenticationWhitelist", c->authentication_whitelist, err) ||
         read_codes(&a->without_permission, "authorizationWhitelist", c->authorization_whitelist, err) ||
         trusted_read(&a->administration.trusted, "trustedAddresses", c->trusted, err))
@@ -109,9 +108,8 @@ static bool has_run(const char *dir)
     return false;
 }
 
-/* Checks the folder of access.json. If a server has run there without this file, it was of a release that had no users:
- * administrative requests are then accepted from any address, as before the upgrade. */
-static int look_at_folder(struct access *a, struct err *err)
+/* Refuses to open a folder to everybody that a Java broker has kept closed. */
+static int look_at_folder(struct access *a, bool *is_new, struct err *err)
 {
     const struct fs *fs = fs_real();
     char dir[FS_PATH_SIZE], path[FS_PATH_SIZE];
@@ -125,7 +123,7 @@ static int look_at_folder(struct access *a, struct err *err)
             "everything. Set it, and initAuthenticationUser, and take the others over from the running Java "
             "broker: crocket admin copyUser and copyAcl. Or remove that folder",
             dir);
-    a->older = !known && has_run(dir);
+    *is_new = !known && !has_run(dir);
     return 0;
 }
 
@@ -145,8 +143,8 @@ int access_sync(struct access *a, struct err *err)
     return saved_table_sync(&a->file, err);
 }
 
-/* Writes access.json to a new folder, durably with the folder itself: it shows later starts that the server was never
- * open to others. */
+/* Writes access.json to a new folder, durably with the folder itself. A folder in use gets none: it may have lost its users,
+ * and an empty table would pass for them (ha/table_origins.c). */
 static int begin_folder(struct access *a, struct err *err)
 {
     char dir[FS_PATH_SIZE];
@@ -173,13 +171,10 @@ int access_prepare(const char *folder, struct err *err)
 
 int access_load(struct access *a, struct err *err)
 {
-    if (look_at_folder(a, err) || secret_key_load(a->key_file, !saved_file_exists(a->file.path), a->key, err) ||
+    bool is_new = false;
+    if (look_at_folder(a, &is_new, err) ||
+        secret_key_load(a->key_file, !saved_file_exists(a->file.path), a->key, err) ||
         saved_table_load(&a->file, err) || load_accounts(a, err))
         return -1;
-    struct administration *open = &a->administration;
-    open->open = a->from_anywhere || (a->older && trusted_is_empty(&open->trusted));
-    if (open->open && !a->from_anywhere && !a->authentication)
-        LOG(LOG_WARN, "broker",
-            "anyone who can reach the port may change the configuration of this server, because its data comes from an older release; trustedAddresses=127.0.0.1 in its configuration limits that to its own machine");
-    return a->older || saved_file_exists(a->file.path) ? 0 : begin_folder(a, err);
+    return is_new ? begin_folder(a, err) : 0;
 }

@@ -1,6 +1,6 @@
 /*
  * Format of config/access.json:
- * {"dataVersion":{..},"openAsBefore":false,"userTable":{"NAME":{"policies":[..],"secret":"..","userStatus":"..",
+ * {"dataVersion":{..},"userTable":{"NAME":{"policies":[..],"secret":"..","userStatus":"..",
  * "userType":"..","oldSecrets":[{"secret":"..","until":..}],"whiteAddresses":[..]}},"whiteAddresses":[..],
  * "fromConfiguration":{"NAME":"SECRET"}}
  *
@@ -23,7 +23,6 @@ static const struct saved_shape user_shape[] = {{NULL, SAVED_OBJECT, user_member
 
 static const struct saved_shape document[] = {
     {"dataVersion", SAVED_OBJECT, saved_version_shape},
-    {"openAsBefore", SAVED_BOOL, NULL},
     {"userTable", SAVED_MAP, user_shape},
     {NULL, SAVED_TEXT, NULL},
 };
@@ -104,8 +103,6 @@ static void write_document(void *arg, struct jw *w)
     struct map_slot *sorted = map_sorted(&a->users);
     if (a->users.count && sorted == NULL)
         w->out->failed = true;
-    if (a->older)
-        jw_kbool(w, "openAsBefore", true);
     write_white(w, &a->kept_white);
     write_founders(w, a);
     jw_kobject(w, "userTable");
@@ -180,7 +177,6 @@ static bool take_founder(struct access *a, struct str name, struct str hidden)
 static int take_document(void *arg, struct arena *arena, const struct json *doc, struct err *err)
 {
     struct access *a = arg;
-    a->older |= json_bool(doc, "openAsBefore", false);
     if (!read_white(&a->kept, doc, &a->kept_white))
         return err_set(err, EINVAL, "whiteAddresses of %s has an entry that is not an address", a->file.path);
     JSON_EACH(member, json_get(doc, "fromConfiguration"))

@@ -60,10 +60,7 @@ struct founder {
 
 struct access {
     char *cluster, *key_file;
-    bool authentication, authorization, from_anywhere;
-    /* The folder of access.json was written by a release without users: administrative requests are accepted from any
-     * address. */
-    bool older;
+    bool authentication, authorization;
     struct administration administration;
     struct code_list without_login, without_permission;
     char *plain_folder;           /* folder of the RocketMQ 4 accounts; NULL: none */

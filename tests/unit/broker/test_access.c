@@ -152,27 +152,6 @@ static void test_its_own_machine_changes_the_server(void **state)
     fixture_stop(&f);
 }
 
-/* What stands in the folder of a release without users is as open as it was. */
-static void test_an_older_folder_stays_open(void **state)
-{
-    struct fixture f;
-    char path[400];
-    fixture_start(&f, NULL);
-    assert_false(may_change_from(&f, "192.0.2.8:5", RESOURCE_SERVER));
-    fixture_end(&f);
-    snprintf(path, sizeof path, "%s/config/access.json", f.dir.path);
-    assert_int_equal(unlink(path), 0);
-    strcat(path, ".bak");
-    unlink(path);
-    fixture_run(&f);
-    assert_true(may_change_from(&f, "192.0.2.8:5", RESOURCE_SERVER));
-    make_user(&f, "alice", NULL);
-    fixture_end(&f);
-    fixture_run(&f);
-    assert_true(may_change_from(&f, "192.0.2.8:5", RESOURCE_SERVER));
-    fixture_stop(&f);
-}
-
 /* ---- replicas ---- */
 
 static int follow(struct fixture *f, const char *users, const char *acls)
@@ -316,7 +295,6 @@ int main(void)
         cmocka_unit_test(test_users_of_a_java_broker_are_missed),
         cmocka_unit_test(test_without_its_key_it_does_not_start),
         cmocka_unit_test(test_its_own_machine_changes_the_server),
-        cmocka_unit_test(test_an_older_folder_stays_open),
         cmocka_unit_test(test_a_slave_has_its_masters_users),
         cmocka_unit_test(test_users_of_the_configuration_stay),
         cmocka_unit_test(test_replicas_sign_from_the_first_signature_on),

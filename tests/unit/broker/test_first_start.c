@@ -1,7 +1,6 @@
 /* Whom a broker without users takes changes of its configuration from, by what its folder `config` had at the start. */
 #include "unit/broker/broker_settings.h"
 
-#include "base/log.h"
 #include "broker/access/access.h"
 #include "os/fs.h"
 
@@ -58,18 +57,28 @@ static void test_a_killed_change_of_users_leaves_it_closed(void **state)
     tmpdir_remove(&dir);
 }
 
-static void test_the_folder_of_an_older_release_stays_open(void **state)
+static void test_a_folder_from_rocketmq_is_closed(void **state)
 {
     static const char *const left[] = {"topics.json", "topics.json.bak", "delayOffset.json"};
-    log_set_level(LOG_ERROR);
     for (size_t i = 0; i < sizeof left / sizeof left[0]; i++) {
         struct tmpdir dir;
         tmpdir_make(&dir);
         put(dir.path, left[i], "{}");
-        assert_true(a_stranger_may_change(dir.path));
-        assert_true(a_stranger_may_change(dir.path));
+        assert_false(a_stranger_may_change(dir.path));
+        assert_false(a_stranger_may_change(dir.path));
         tmpdir_remove(&dir);
     }
+}
+
+/* Earlier releases noted in the file that a folder from RocketMQ was open. */
+static void test_a_folder_that_was_open_is_closed(void **state)
+{
+    struct tmpdir dir;
+    tmpdir_make(&dir);
+    assert_false(a_stranger_may_change(dir.path));
+    put(dir.path, "access.json", "{\"openAsBefore\":true,\"userTable\":{}}");
+    assert_false(a_stranger_may_change(dir.path));
+    tmpdir_remove(&dir);
 }
 
 int main(void)
@@ -77,7 +86,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_a_killed_first_start_leaves_it_closed),
         cmocka_unit_test(test_a_killed_change_of_users_leaves_it_closed),
-        cmocka_unit_test(test_the_folder_of_an_older_release_stays_open),
+        cmocka_unit_test(test_a_folder_from_rocketmq_is_closed),
+        cmocka_unit_test(test_a_folder_that_was_open_is_closed),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

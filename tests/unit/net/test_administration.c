@@ -1,4 +1,4 @@
-/* Who may change a server while there are no users: a new folder is closed to others, one that was in use stays open. */
+/* Who may change a server while there are no users: no folder opens it to others. */
 #include "net/trusted.h"
 
 #include <setjmp.h>
@@ -8,33 +8,23 @@
 
 #include <cmocka.h>
 
-#include "base/log.h"
 #include "os/fs.h"
 #include "unit/store/tmpdir.h"
 
 #include <pthread.h>
 
-static bool a_stranger_may_change_where(const char *folder, const char *trusted)
+static bool a_stranger_may_change(const char *folder)
 {
-    char trace[FS_PATH_SIZE];
-    const struct administration_conf conf = {
-        .what = "server", .folder = folder, .traces = {trace}, .addresses = trusted};
+    const struct administration_conf conf = {.folder = folder};
     struct administration a = {0};
     struct net_address from;
     struct err err;
-    log_set_level(LOG_ERROR);
-    assert_int_equal(fs_path(trace, "%s/kvConfig.json", folder), 0);
     assert_int_equal(net_address_parse(&from, STR_LIT("192.0.2.1:1"), &err), 0);
     if (administration_begin(&a, &conf, &err))
         fail_msg("%s", err.text);
     bool may = administration_check(&a, &from, &err) == 0;
     administration_end(&a);
     return may;
-}
-
-static bool a_stranger_may_change(const char *folder)
-{
-    return a_stranger_may_change_where(folder, NULL);
 }
 
 static void test_a_folder_without_files_is_new(void **state)
@@ -50,33 +40,14 @@ static void test_a_folder_without_files_is_new(void **state)
     tmpdir_remove(&dir);
 }
 
-/* What a first start leaves that was killed, and what an administrator puts there before it. */
-static void test_a_killed_first_start_leaves_it_closed(void **state)
-{
-    static const char *const left[] = {"access.json.tmp", "members", "server.conf"};
-    for (size_t i = 0; i < sizeof left / sizeof left[0]; i++) {
-        struct tmpdir dir;
-        char path[FS_PATH_SIZE];
-        tmpdir_make(&dir);
-        assert_int_equal(fs_path(path, "%s/%s", dir.path, left[i]), 0);
-        assert_int_equal(fs_replace(fs_real(), path, "", 0), 0);
-        assert_false(a_stranger_may_change(dir.path));
-        tmpdir_remove(&dir);
-    }
-}
-
-static void test_a_folder_in_use_stays_open(void **state)
+static void test_a_folder_from_rocketmq_is_closed(void **state)
 {
     struct tmpdir dir;
     char path[FS_PATH_SIZE];
     tmpdir_make(&dir);
     snprintf(path, sizeof path, "%s/kvConfig.json", dir.path);
     assert_int_equal(fs_replace(fs_real(), path, "{}", 2), 0);
-    assert_true(a_stranger_may_change(dir.path));
-    assert_true(a_stranger_may_change(dir.path));
-    /* Trusted machines close it, by address and by name. */
-    assert_false(a_stranger_may_change_where(dir.path, "127.0.0.1"));
-    assert_false(a_stranger_may_change_where(dir.path, "localhost"));
+    assert_false(a_stranger_may_change(dir.path));
     tmpdir_remove(&dir);
 }
 
@@ -86,7 +57,7 @@ static pthread_barrier_t all_are_there;
 
 static void *start_server(void *folder)
 {
-    const struct administration_conf conf = {.what = "controller", .folder = folder};
+    const struct administration_conf conf = {.folder = folder};
     struct administration a = {0};
     struct err err;
     pthread_barrier_wait(&all_are_there);
@@ -119,8 +90,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_a_folder_without_files_is_new),
-        cmocka_unit_test(test_a_killed_first_start_leaves_it_closed),
-        cmocka_unit_test(test_a_folder_in_use_stays_open),
+        cmocka_unit_test(test_a_folder_from_rocketmq_is_closed),
         cmocka_unit_test(test_servers_with_one_folder_start_together),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
