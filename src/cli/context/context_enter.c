@@ -17,7 +17,7 @@
 struct context_options {
     char *context;       /* value of --context; NULL: not given */
     const char *namesrv; /* value of -n; NULL: not given */
-    bool yes, deletes;
+    bool yes, deletes, has_tls_config;
 };
 
 /* Reads the options of the command from its help, so that option values, such as the text of a message, are not
@@ -71,6 +71,7 @@ static struct context_options take_words(const struct subcommand *s, int *argc, 
     args_parse(&a, help.options, help.option_count, *argc, argv, &ignored);
     found.namesrv = args_get(&a, "namesrvAddr");
     found.deletes = deletes(s, &a);
+    found.has_tls_config = args_has(&a, "tls-config");
     for (int i = 1; i < *argc; i++) {
         if (!is_value(&a, argv[i]) && strcmp(argv[i], "--yes") == 0)
             found.yes = true;
@@ -103,10 +104,15 @@ static int read_credentials(struct contexts *all, struct context *c, struct err 
     return 0;
 }
 
+static bool has_tls(const struct context *c)
+{
+    return c->tls || !str_is_null(c->tls_config);
+}
+
 static int use_tls(const struct context *c, struct err *err)
 {
     struct tls_conf conf = {0};
-    if (!c->tls && str_is_null(c->tls_config))
+    if (!has_tls(c))
         return 0;
     int rc = tls_conf_load_tool(&conf, c->tls, c->tls_config.ptr, err) || tls_use(&conf, err) ? -1 : 0;
     conf_free(&tls_conf_table, &conf);
@@ -147,9 +153,9 @@ static int ask_once(void *arg, struct rmq_client *client, const char *address, s
     return RMQ_SEND;
 }
 
-/* ---- a protected context whose servers are named by -n or NAMESRV_ADDR ---- */
+/* ---- a context whose servers are named by -n or NAMESRV_ADDR ---- */
 
-static bool is_same_server(struct str a, struct str b)
+static bool is_same_server(struct str a, struct str b, bool looks_up)
 {
     struct net_addresses all[2];
     struct str hosts[2];
@@ -159,7 +165,7 @@ static bool is_same_server(struct str a, struct str b)
         return false;
     if (str_ieq(hosts[0], hosts[1]))
         return true;
-    if (net_addresses_parse(&all[0], a, IGNORED) || net_addresses_parse(&all[1], b, IGNORED))
+    if (!looks_up || net_addresses_parse(&all[0], a, IGNORED) || net_addresses_parse(&all[1], b, IGNORED))
         return false;
     for (const struct net_address *x = all[0].list; x < all[0].list + all[0].count; x++)
         for (const struct net_address *y = all[1].list; y < all[1].list + all[1].count; y++)
@@ -168,27 +174,48 @@ static bool is_same_server(struct str a, struct str b)
     return false;
 }
 
+static bool has_common_server(struct str given, struct str of_context, bool looks_up)
+{
+    for (struct str a; str_item(&given, ';', &a);)
+        for (struct str own = of_context, b; str_item(&own, ';', &b);)
+            if (is_same_server(a, b, looks_up))
+                return true;
+    return false;
+}
+
+static bool any_has_tls(const struct contexts *all)
+{
+    for (size_t i = 0; i < all->count; i++)
+        if (has_tls(&all->items[i]))
+            return true;
+    return false;
+}
+
+/* Uses the TLS settings of the context that has one of these servers, so that naming a server does not turn encryption off.
+ * The current context, which may be NULL, comes first. Only its host names are looked up, because those of the others may
+ * belong to networks that are out of reach, and hold up each command. */
+static int keep_tls(const struct contexts *all, const struct context *current, struct str given, struct err *err)
+{
+    if (current && has_common_server(given, current->namesrv, has_tls(current)))
+        return use_tls(current, err);
+    for (const struct context *c = all->items; c < all->items + all->count; c++)
+        if (has_tls(c) && has_common_server(given, c->namesrv, false))
+            return use_tls(c, err);
+    return 0;
+}
+
 static struct bypass {
     char *context, *own;  /* its name and its name servers */
     const char *given;    /* the name servers of the command */
     bool deletes, passed; /* passed: nothing is left to ask or to say */
 } bypass;
 
-static bool has_common_server(void)
-{
-    for (struct str given = str_from(bypass.given), a; str_item(&given, ';', &a);)
-        for (struct str own = str_from(bypass.own), b; str_item(&own, ';', &b);)
-            if (is_same_server(a, b))
-                return true;
-    return false;
-}
-
 /* Runs at the first change, so that commands which only read look up no host names. Released scripts make changes this way
  * without --yes, so only deletions are refused. */
 static int check_bypass(void *arg, struct rmq_client *client, const char *address, struct rem_command *request,
                         struct err *err)
 {
-    if (!bypass.passed && has_common_server()) {
+    if (!bypass.passed && has_common_server(str_from(bypass.given), str_from(bypass.own), true)) {
         if (!bypass.deletes)
             fprintf(stderr, "crocket: warning: this changes the protected context %s; --yes ends this warning\n",
                     bypass.context);
@@ -261,15 +288,19 @@ int context_enter(const struct subcommand *s, int *argc, char **argv, struct err
     if (c == NULL && !str_blank(name) && !by_variable)
         rc = err_set(err, ARGS_WRONG, "there is no context \"%.*s\"; \"crocket context list\" lists them",
                      STR_ARG(name));
-    if (c && !is_read && (c->is_protected || !by_variable))
+    if (!is_read && (any_has_tls(&all) || (c && (c->is_protected || !by_variable))))
         asked = take_words(s, argc, argv);
-    /* -n and the variable disable the context's keys and certificates, which may belong to other servers. */
+    /* -n and the variable disable the context's keys, which may belong to other servers. */
     if (c && (asked.context || (asked.namesrv == NULL && !by_variable))) {
         rc = enter(&all, c, s, asked.yes, err);
         if (rc == 0)
             rc = setenv("NAMESRV_ADDR", c->namesrv.ptr, 1);
-    } else if (c && c->is_protected && !asked.yes) {
-        protect(c, s, asked.namesrv ? asked.namesrv : env, asked.deletes);
+    } else if (rc == 0) {
+        const char *given = asked.namesrv ? asked.namesrv : env;
+        if (!asked.has_tls_config)
+            rc = keep_tls(&all, c, str_from(given), err);
+        if (rc == 0 && c && c->is_protected && !asked.yes)
+            protect(c, s, given, asked.deletes);
     }
     contexts_free(&all);
     return rc;

@@ -38,4 +38,14 @@ says 0 broker health --tls-config "$dir/certs/admin.properties"
 says 0 broker health --tls-config "$dir/moved/alice.properties"
 rm "$dir/moved/alice.pem"
 says 1 "$dir/certs/alice.pem" health --tls-config "$dir/moved/alice.properties"
+
+# -n keeps the TLS settings of the context that has its server.
+export XDG_CONFIG_HOME="$dir/config"
+unset NAMESRV_ADDR CROCKET_CONTEXT
+"$crocket" context add other -n 127.0.0.1:1 --tls-config "$dir/certs/admin.properties" && "$crocket" context use other || exit 1
+says 1 'It probably requires TLS' health
+"$crocket" context add prod -n "127.0.0.1:1;$namesrv" --tls-config "$dir/certs/admin.properties" || exit 1
+says 0 broker health
+"$crocket" context add prod -n "localhost:${namesrv#*:}" --tls-config "$dir/certs/admin.properties" && "$crocket" context use prod || exit 1
+says 0 broker health
 exit $failed
