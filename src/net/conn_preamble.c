@@ -2,6 +2,7 @@
  * counts as the connection's peer. */
 #include "base/log.h"
 #include "net/loop_internal.h"
+#include "net/open_to.h"
 #include "net/preamble.h"
 #include "net/trusted.h"
 #include <errno.h>
@@ -76,6 +77,8 @@ static void first_ready(struct net_loop *l, struct net_source *s, uint32_t event
                "it is your load balancer, add its address there");
     } else if (state == PREAMBLE_BAD) {
         refuse_preamble(c, "its PROXY preamble cannot be read; have the load balancer send version 1 or 2");
+    } else if (p.has_client && !open_to_admits(&p.client)) {
+        net_conn_close(c, "the client of the load balancer is not in openTo");
     } else if (read_preamble(c, more, p.size - before)) {
         buf_free(&c->in);
         accept_client(c, &p);

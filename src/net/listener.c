@@ -1,6 +1,7 @@
 /* Listens on ports, and distributes new connections among the loops. */
 #include "base/log.h"
 #include "net/loop_internal.h"
+#include "net/open_to.h"
 #include "os/limits.h"
 #include <assert.h>
 #include <errno.h>
@@ -117,7 +118,8 @@ static void accept_some(struct net_loop *l, struct port *port)
             }
             return;
         }
-        atomic_uint *from = net_admit_connection(listener->pool, listener->files, fd, &peer);
+        atomic_uint *from =
+            open_to_admits(&peer) ? net_admit_connection(listener->pool, listener->files, fd, &peer) : NULL;
         if (from == NULL) {
             close(fd);
             continue;

@@ -143,6 +143,11 @@ void trusted_refresh(const struct trusted *t)
 
 /* ---- reading and searching the list ---- */
 
+bool trusted_is_entry(struct str text)
+{
+    return address_range_read(&(struct address_range){0}, text) || is_name(text);
+}
+
 int trusted_read(struct trusted *t, const char *key, const char *text, struct err *err)
 {
     struct str rest = str_from(text), one;
@@ -182,7 +187,7 @@ struct str net_address_host(const struct net_address *a, char text[64])
     return host.len > 2 && host.ptr[0] == '[' ? str_make(host.ptr + 1, host.len - 2) : host;
 }
 
-static bool is_own(const struct net_address *a)
+bool net_address_is_own(const struct net_address *a)
 {
     struct ifaddrs *all;
     bool found = false;
@@ -204,7 +209,7 @@ static bool is_own(const struct net_address *a)
 
 bool trusted_has(const struct trusted *t, const struct net_address *a)
 {
-    return address_ranges_have(t->list, t->count, a) || net_address_is_loopback(a) || is_own(a) ||
+    return address_ranges_have(t->list, t->count, a) || net_address_is_loopback(a) || net_address_is_own(a) ||
            (t->names && names_have(t->names, a));
 }
 

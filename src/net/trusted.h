@@ -20,6 +20,7 @@ struct trusted {
 /* Reads the list from the value of a configuration key: "10.0.0.7,192.168.0.0/16,node-2"; NULL: an empty list. */
 int trusted_read(struct trusted *t, const char *key, const char *text, struct err *err);
 void trusted_free(struct trusted *t);
+bool trusted_is_entry(struct str text); /* returns whether the text is an address, a range or a host name */
 bool trusted_has(const struct trusted *t, const struct net_address *a);
 /* Returns whether the address is in the list. The server's own machine does not count. */
 bool trusted_lists(const struct trusted *t, const struct net_address *a);
@@ -28,6 +29,7 @@ void trusted_refresh(const struct trusted *t);
 bool trusted_is_empty(const struct trusted *t); /* returns whether the list is empty */
 /* Returns the address without its port, as text. */
 struct str net_address_host(const struct net_address *a, char text[64]);
+bool net_address_is_own(const struct net_address *a); /* returns whether an interface of this machine has it */
 
 /*
  * Rules for who may change a server's configuration if it does not check users: the server's own machine, the addresses

@@ -6,6 +6,8 @@
 E2E_DIR=${E2E_DIR:?the sourcing script must set E2E_DIR to the folder of lib.sh}
 CHECKOUT=$(cd "$E2E_DIR/../.." && pwd)
 E2E_BUILD=${CROCKET_E2E_BUILD:-$CHECKOUT/build/e2e}
+CROCKET_OPEN_TO=$(cat "$CHECKOUT/tests/harness/data/open-to") # the ranges of the machines that tests make
+export CROCKET_OPEN_TO
 ROCKETMQ_VERSION=${ROCKETMQ_VERSION:-5.3.3}
 ROCKETMQ_NEWEST=5.5.0
 E2E_JAVA=$E2E_BUILD/java-$ROCKETMQ_VERSION

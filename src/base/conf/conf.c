@@ -344,9 +344,10 @@ void conf_free(const struct conf_table *t, void *s)
 
 bool conf_is_protected(const char *black_list, struct str name)
 {
-    /* keys that no client may change: with them it could make the server write to any file of the machine */
-    static const char *const always[] = {"brokerConfigPath", "configBlackList", "configStorePath", "kvConfigPath",
-                                         "rocketmqHome"};
+    /* keys that no client may change: with them it could make the server write to any file of the machine, or
+     * let strangers in */
+    static const char *const always[] = {"brokerConfigPath", "configBlackList", "configStorePath",
+                                         "kvConfigPath",     "rocketmqHome",    "openTo"};
     struct str rest = str_from(black_list), piece;
     for (size_t i = 0; i < sizeof always / sizeof always[0]; i++)
         if (str_eqz(name, always[i]))

@@ -4,6 +4,7 @@
 #include "base/log.h"
 #include "cli/cmd.h"
 #include "cli/server/conf/default_data.h"
+#include "cli/server/conf/strangers.h"
 #include "cli/server/ephemeral.h"
 #include "os/log_queue.h"
 #include "os/private_files.h"
@@ -167,6 +168,15 @@ static bool will_serve(const struct args *a)
            !args_has(a, "take-over") && !args_has(a, "recover-cluster");
 }
 
+static int check_strangers(const struct args *a, const struct server_conf *c, struct err *err)
+{
+    if ((!will_serve(a) && !c->explain) || strangers_check(c, err) == 0)
+        return 0;
+    if (!c->explain)
+        err->code = ARGS_WRONG; /* its exit code tells systemd that another start would not help */
+    return -1;
+}
+
 /* A server that has failed ends without its last words rather than wait for a reader that stalls. */
 static int fail(const struct args *a, const struct err *err)
 {
@@ -193,7 +203,8 @@ static int run_command(const char *name, int argc, char **argv)
         log_queue_begin();
     int rc;
     if (check_options(s, &args, &err) || (args_has(&args, "ephemeral") && ephemeral_begin(&args, &err)) ||
-        server_conf_load(&conf, &args, s->roles, s->all_in_one, &err) || check_conf(s, &args, &conf, &err)) {
+        server_conf_load(&conf, &args, s->roles, s->all_in_one, &err) || check_conf(s, &args, &conf, &err) ||
+        check_strangers(&args, &conf, &err)) {
         rc = fail(&args, &err);
     } else if (args_has(&args, "check-config")) {
         rc = conf.unknown_keys ? 1 : 0;

@@ -14,11 +14,13 @@
 #include "base/log.h"
 #include "broker/access/founders.h"
 #include "cli/server/conf/server_conf_int.h"
+#include "cli/server/conf/strangers.h"
 #include "cli/server/ephemeral.h"
 #include "cli/server/readiness_watch.h"
 #include "cli/server/server_run_int.h"
 #include "client/credentials.h"
 #include "net/legacy_servers.h"
+#include "net/open_to.h"
 #include "net/tls/tls.h"
 #include "os/clock.h"
 #include "os/grace.h"
@@ -81,8 +83,8 @@ static int start(struct server_process *s, const sigset_t *ends, struct err *err
     rem_sign_with_nonces();
     if ((c->roles & (SERVER_NAMESRV | SERVER_CONTROLLER)) && founders_new(&s->founders, &c->broker, err))
         return -1;
-    if (legacy_servers_begin(c->broker.legacyServers, err) || tls_use(&c->tls, err) || tls_watch(err) ||
-        net_pool_init(&s->pool, server_loops(c), err))
+    if (strangers_keep_out(c, err) || legacy_servers_begin(c->broker.legacyServers, err) || tls_use(&c->tls, err) ||
+        tls_watch(err) || net_pool_init(&s->pool, server_loops(c), err))
         return -1;
     saved_changes_begin(c);
     own_readiness_follow(NULL, NULL);
@@ -156,6 +158,7 @@ int server_run(struct server_conf *c, struct err *err)
         end_at_second_signal();
     }
     server_process_stop(&s);
+    open_to_end();
     legacy_servers_end();
     tls_end();
     if (rc && err->code == ECANCELED)

@@ -5,7 +5,7 @@ costs readme 240 400
 readme_copy() { mkdir "$1" && (cd "$CHECKOUT" && git ls-files -z | xargs -0 cp -P --parents -t "$1"); }
 
 # readme_step NAME: one of tests/install/systems/steps.sh
-readme_step() { (cd "$E2E_WORK/checkout" && env -u NAMESRV_ADDR sh tests/install/systems/steps.sh "$1"); }
+readme_step() { (cd "$E2E_WORK/checkout" && env -u NAMESRV_ADDR -u CROCKET_OPEN_TO sh tests/install/systems/steps.sh "$1"); }
 
 part_readme() {
     [ "$1" = crocket ] || return 0

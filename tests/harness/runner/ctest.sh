@@ -16,7 +16,7 @@ files_in_memory() {
 
 # ctest_of NAMES: a job of ctest is a tenth of a core (schedule.cmake), so each core is booked once.
 ctest_of() {
-    steady ctest --test-dir "build/$preset" --output-on-failure --no-tests=error -j "${CTEST_PARALLEL_LEVEL:-$(($(nproc) * 10))}" \
+    steady env CROCKET_OPEN_TO="$(cat "$root/tests/harness/data/open-to")" ctest --test-dir "build/$preset" --output-on-failure --no-tests=error -j "${CTEST_PARALLEL_LEVEL:-$(($(nproc) * 10))}" \
         -I "0,0,0,$(listed | grep -nxF "$1" | cut -d: -f1 | paste -sd, -)"
 }
 

@@ -21,7 +21,7 @@ static void the_start_screen_tells_what_runs(void **state)
     has(screen, dir);
     has(screen, "The Name Server boot success.");
     has(screen, "The broker[b1, 127.0.0.1:");
-    has(screen, "for clients on this machine; --listen 0.0.0.0 serves others too");
+    has(screen, "for clients on this machine; --open-to RANGE serves others too");
 }
 
 static void the_start_screen_tells_who_can_connect(void **state)

@@ -11,6 +11,7 @@
 #include "broker/metrics/metrics.h"
 #include "cli/server/conf/default_data.h"
 #include "cli/server/conf/server_conf_int.h"
+#include "cli/server/conf/strangers.h"
 #include "cli/server/container_conf.h"
 #include "os/fs.h"
 #include "os/saved_file.h"
@@ -120,6 +121,17 @@ static int check_legacy_servers(const struct server_conf *c, const struct server
                : 0;
 }
 
+/* The container's openTo applies to the whole process. Without it, each broker needs users. */
+static int take_open_to(struct server_conf *c, const struct server_conf *container, struct err *err)
+{
+    struct str own = str_trim(str_from(c->broker.openTo));
+    if (own.len && !str_eq(own, str_trim(str_from(container->broker.openTo))))
+        return err_set(err, EINVAL, "all brokers of a container share its openTo: write it in the container's file");
+    if (container->broker.openTo)
+        server_conf_text(c, &c->broker.openTo, container->broker.openTo);
+    return strangers_check(c, err);
+}
+
 /* ---- reading a broker's file ---- */
 
 static int read_file(struct server_conf *c, const struct server_conf *container, const char *path, struct err *err)
@@ -144,8 +156,8 @@ static int read_file(struct server_conf *c, const struct server_conf *container,
     take_users(c, container);
     c->store.haListenPort = c->broker.listenPort ? c->broker.listenPort + 1 : 0;
     protect(c, "haListenPort");
-    return dledger_complete(c, err) || server_conf_check_log(c, err) || (c->explain && full_check(c, err)) ||
-                   server_conf_check_memory(c, err)
+    return take_open_to(c, container, err) || dledger_complete(c, err) || server_conf_check_log(c, err) ||
+                   (c->explain && full_check(c, err)) || server_conf_check_memory(c, err)
                ? -1
                : 0;
 }

@@ -45,6 +45,7 @@ static const char *const same[] = {
     "remotingListenPort",
     "innerClientAuthenticationCredentials",
     "legacyServers",
+    "openTo",
     "enableTopicMessageTypeCheck",
     "enableMessageBodyEmptyCheck",
     "maxUserPropertySize",

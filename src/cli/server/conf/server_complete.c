@@ -2,6 +2,7 @@
 #include "base/log_output.h"
 #include "cli/server/conf/saved_name.h"
 #include "cli/server/conf/server_conf_int.h"
+#include "cli/server/conf/strangers.h"
 #include "controller/peers.h"
 #include "os/fs.h"
 #include "os/host.h"
@@ -261,10 +262,14 @@ static void add_brackets(struct server_conf *c, char **host)
 static void complete_addresses(struct server_conf *c)
 {
     const char *names = getenv("NAMESRV_ADDR");
+    if (is_empty(c->broker.namesrvAddr) && !(c->roles & SERVER_NAMESRV) && !is_empty(names))
+        server_conf_text(c, &c->broker.namesrvAddr, names);
     if (!c->listen_set)
-        server_conf_text(c, &c->listen, c->all_in_one ? "127.0.0.1" : "0.0.0.0");
+        server_conf_text(c, &c->listen, c->all_in_one && !c->expects_others ? "127.0.0.1" : "0.0.0.0");
     if (c->no_memory)
         return;
+    if (strcmp(c->listen, "auto") == 0)
+        server_conf_text(c, &c->listen, strangers_listen_host(c));
     if (is_wildcard(c->listen))
         server_conf_text(c, &c->listen, "0.0.0.0");
     add_brackets(c, &c->listen);
@@ -280,8 +285,6 @@ static void complete_addresses(struct server_conf *c)
     add_brackets(c, &c->broker.brokerIP2);
     if (is_empty(c->broker.brokerIP2))
         server_conf_text(c, &c->broker.brokerIP2, c->broker.brokerIP1);
-    if (is_empty(c->broker.namesrvAddr) && !(c->roles & SERVER_NAMESRV) && !is_empty(names))
-        server_conf_text(c, &c->broker.namesrvAddr, names);
 }
 
 /* Sets rocketmqHome, which monitoring tools read. */
