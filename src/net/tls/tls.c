@@ -125,8 +125,11 @@ int tls_flush(struct tls *t, int fd)
 static ssize_t fail_tls(struct tls *t)
 {
     bool untrusted = ERR_GET_REASON(ERR_peek_last_error()) == SSL_R_CERTIFICATE_VERIFY_FAILED;
-    snprintf(t->why, sizeof t->why, "%s%s%s", tls_reason(), untrusted ? ": " : "",
-             untrusted ? X509_verify_cert_error_string(SSL_get_verify_result(t->ssl)) : "");
+    long doubt = untrusted ? SSL_get_verify_result(t->ssl) : X509_V_OK;
+    bool lacks_name = doubt == X509_V_ERR_HOSTNAME_MISMATCH || doubt == X509_V_ERR_IP_ADDRESS_MISMATCH;
+    snprintf(t->why, sizeof t->why, "%s%s%s%s", tls_reason(), untrusted ? ": " : "",
+             untrusted ? X509_verify_cert_error_string(doubt) : "",
+             lacks_name ? "; the server's certificate has to name this host (see tls.client.checkHost)" : "");
     errno = EPROTO;
     return -1;
 }

@@ -78,8 +78,10 @@ static const struct conf_key keys[] = {
          "File with the certificates of the authorities whose servers are trusted (PEM)."),
     WORD("tls.client.authServer", client.check, TLS_CHECK_AUTO, checks,
          "Check the certificates of servers. auto: only if tls.client.trustCertPath is set."),
-    SWITCH("tls.client.checkHost", check_host, false,
-           "Require that a server's certificate names the host or address that was connected to. Crocket only."),
+    WORD(
+        "tls.client.checkHost", check_host, TLS_CHECK_AUTO, checks,
+        "Require that a server's certificate, if it is checked, names the host or address that was connected to. auto: "
+        "yes, except on loopback connections that use the TLS settings of a server. Crocket only."),
     TEXT("tls.public.trustCertPath", public_trust, NULL,
          "File with the authorities (PEM) of servers outside the cluster: buckets and collectors of metrics. The "
          "system's authorities and tls.client.trustCertPath are trusted too. Crocket only."),

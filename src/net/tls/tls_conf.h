@@ -24,7 +24,7 @@ struct tls_conf {
     conf_enum mode;   /* whether ports accept TLS connections, or require TLS */
     conf_bool test_mode;
     conf_bool replication;
-    conf_bool check_host;
+    conf_enum check_host; /* enum tls_check; see names.h */
     conf_enum client_auth;
     struct tls_side server, client;
     char *public_trust; /* authorities of servers that are not part of the cluster, besides those of the system */

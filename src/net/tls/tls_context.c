@@ -2,6 +2,7 @@
 #include "base/log.h"
 #include "net/tls/authorities.h"
 #include "net/tls/cert.h"
+#include "net/tls/names.h"
 #include "net/tls/tls_internal.h"
 #include "net/tls/watched.h"
 #include "os/clock.h"
@@ -278,7 +279,7 @@ static SSL_CTX *server_context(const struct tls_conf *c, struct err *err)
 
 static SSL_CTX *client_context(const struct tls_conf *c, struct err *err)
 {
-    bool check = c->client.check == TLS_CHECK_YES || (c->client.check == TLS_CHECK_AUTO && is_set(c->client.trust));
+    bool check = tls_verifies_servers(c);
     SSL_CTX *x = new_context(TLS_client_method(), c, err);
     if (x == NULL)
         return NULL;
@@ -522,7 +523,7 @@ SSL *tls_new_client(struct tls_client *own, const char *host, struct err *err)
 {
     bool usable = true;
     SSL *s = own ? new_of_client(own) : new_of_process(&usable, err);
-    if (s && expect_host(s, host, own ? own->conf.check_host : all.conf.check_host)) {
+    if (s && expect_host(s, host, tls_checks_name(own ? &own->conf : &all.conf, host))) {
         SSL_set_connect_state(s);
         return s;
     }

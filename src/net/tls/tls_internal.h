@@ -28,7 +28,8 @@ SSL *tls_new_client(struct tls_client *own, const char *host, struct err *err);
 int tls_expect_public(SSL *s, const char *host, struct err *err);
 /* Checks that the file can be read and, if `certificates` is set, contains certificates. */
 int tls_try_file(const char *path, bool certificates, struct err *err);
-int64_t tls_until_ms(const X509 *x); /* returns when the certificate expires; INT64_MAX if x is NULL */
+int64_t tls_until_ms(const X509 *x);                  /* returns when the certificate expires; INT64_MAX if x is NULL */
+bool tls_certificate_names(X509 *x, struct str host); /* names.c; the host may have brackets */
 /* Returns OpenSSL's reason for the last failure on this thread. */
 const char *tls_reason(void);
 
@@ -44,7 +45,7 @@ struct tls {
     size_t unsent_pos;
     bool ready;    /* the handshake is over */
     bool ended;    /* the peer has ended the TLS session */
-    char why[160]; /* reason for the error EPROTO */
+    char why[200]; /* reason for the error EPROTO */
 };
 
 /* Starts TLS on a connection and takes over ssl. Returns false when out of memory. */

@@ -22,7 +22,7 @@ spec:
       containers:
         - name: proxy
           {{- include "crocket.container" . | nindent 10 }}
-          args: [crocket, proxy, -n, "{{ .Release.Name }}-nameserver:9876", --listen, 0.0.0.0, --advertise, {{ .Values.proxy.advertise | default (printf "%s-proxy.$(NAMESPACE)" .Release.Name) | quote }}]
+          args: [crocket, proxy, -n, "{{ .Release.Name }}-nameserver.$(NAMESPACE):9876", --listen, 0.0.0.0, --advertise, {{ .Values.proxy.advertise | default (printf "%s-proxy.$(NAMESPACE)" .Release.Name) | quote }}]
           env:
             - name: NAMESPACE
               valueFrom: {fieldRef: {fieldPath: metadata.namespace}}
