@@ -2,7 +2,8 @@
  * addShard lets a further list of --peers into the cluster (docs/adr/0034):
  *
  *   1. Check that the shard fits. Nothing has changed if this fails, and --dry-run ends here.
- *   2. Give it the cluster's keys, users and groups, and a restored shard the changes of topics that it has missed.
+ *   2. Make its machines peers of all others. Give it the cluster's keys, users and groups, and a restored shard the
+ *      changes of topics that it has missed.
  *   3. Write its entry. Only now do name servers accept its brokers, so that clients see them.
  *   4. Give it a part of the topics, as `scale` does.
  *
@@ -17,6 +18,8 @@
 #include "client/admin/namesrv.h"
 #include "client/admin/topic.h"
 #include "model/mirrored.h"
+#include "os/clock.h"
+#include "os/thread.h"
 
 #include <errno.h>
 #include <stdlib.h>
@@ -245,6 +248,16 @@ static int give_all(struct shard_change *s, struct err *err)
     return shard_give_keys(s, err) || shard_give_tables(s, model, err) ? -1 : 0;
 }
 
+/* Shards forward messages to each other, which they can once each has read the hosts. The new one can read them only after
+ * the first machines have. */
+static void await_other_shards(const struct addition *n, int64_t entered_ms)
+{
+    const size_t others = n->all.count - (rmq_shard(&n->all, n->shard.entry.name) != NULL);
+    const int64_t left_ms = entered_ms + INT64_C(3) * MACHINES_READ_MS - clock_mono_ms();
+    if (others && left_ms > 0)
+        thread_sleep_ms(left_ms);
+}
+
 static int admit(struct addition *n, struct err *err)
 {
     struct shard_change *s = &n->shard;
@@ -257,6 +270,10 @@ static int admit(struct addition *n, struct err *err)
     if (args_has(&s->a->args, "dry-run"))
         return output_progress(&s->a->out, "shard %.*s fits the cluster, and would add the replica groups %.*s",
                                STR_ARG(s->entry.name), STR_ARG(s->brokers));
+    /* Also for an admitted shard, whose machines may have other addresses now. */
+    if (rmq_add_shard_hosts(&s->a->client, &s->entry, STR_NULL, s->controllers, err))
+        return -1;
+    const int64_t entered_ms = clock_mono_ms();
     if (!is_admitted && shard_await(s, give_all, err))
         return -1;
     /* The former machines may come back, and must not take messages then. */
@@ -266,6 +283,7 @@ static int admit(struct addition *n, struct err *err)
     /* Commands reach the shard once it is listed, but may have changed the cluster since the first copy. */
     if (shard_set_state(s, SHARD_ACTIVE, err) || shard_await(s, is_listed, err) || shard_await(s, give_all, err))
         return -1;
+    await_other_shards(n, entered_ms);
     return output_progress(&s->a->out, "shard %.*s is in the cluster, with its users, groups and settings: %.*s",
                            STR_ARG(s->entry.name), STR_ARG(s->brokers));
 }

@@ -18,8 +18,9 @@ struct server_process {
     struct console *console; /* NULL if the console is disabled or its port is in use */
     /* metrics of a process without a broker; NULL if disabled, or if the broker exports them */
     struct role_metrics *metrics;
-    struct cluster *cluster;        /* broker groups of --peers; NULL: a single broker */
-    struct settings_sync *settings; /* NULL without --peers */
+    struct cluster *cluster;         /* broker groups of --peers; NULL: a single broker */
+    struct settings_sync *settings;  /* NULL without --peers */
+    struct shard_peers *shard_peers; /* NULL without --peers */
     struct readiness_watch *readiness;
     struct broker_server *others[MACHINES_MAX]; /* brokers of the groups whose home is another machine */
     struct container *container;                /* NULL: no container */
