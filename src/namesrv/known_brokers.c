@@ -14,6 +14,7 @@
 #include "os/saved_file.h"
 
 #include <errno.h>
+#include <pthread.h>
 #include <stdlib.h>
 
 enum { LOOK_MS = 5000 };
@@ -22,8 +23,8 @@ struct known_brokers {
     struct routes *routes;
     char path[FS_PATH_SIZE];
     struct repeater thread;
-    bool is_loaded;
     char older_path[FS_PATH_SIZE]; /* absent.json, where older releases have the names of stopped groups */
+    pthread_mutex_t saving;        /* guards the file and `saved` */
     struct buf saved;              /* content of brokers.json when it was last written, without times */
 };
 
@@ -73,33 +74,44 @@ static void remove_older_file(const struct known_brokers *k)
     (void)fs_remove_tree(fs_real(), k->older_path);
 }
 
-static void save_brokers(struct known_brokers *k)
+static int save_changes(struct known_brokers *k, struct arena *arena, struct buf *now, struct err *err)
+{
+    struct gone_brokers running, gone;
+    struct refusal no;
+    if (!routes_gone_brokers(k->routes, arena, &gone, &no) || !take_running(&gone, arena, &running))
+        return err_set(err, ENOMEM, "out of memory for the list of known brokers");
+    add_rows(now, "running", &running);
+    add_rows(now, "gone", &gone);
+    if (!buf_ok(now))
+        return err_set(err, ENOMEM, "out of memory for the list of known brokers");
+    if (str_eq(buf_str(now), buf_str(&k->saved)))
+        return 0;
+    if (write_file(k, &running, &gone, err))
+        return -1;
+    remove_older_file(k);
+    buf_clear(&k->saved);
+    buf_add_str(&k->saved, buf_str(now));
+    return 0;
+}
+
+int known_brokers_save(struct known_brokers *k, struct err *err)
 {
     struct arena arena = {0};
-    struct gone_brokers running, gone;
     struct buf now = {0};
-    struct refusal no;
-    struct err err;
-    if (routes_gone_brokers(k->routes, &arena, &gone, &no) && take_running(&gone, &arena, &running)) {
-        add_rows(&now, "running", &running);
-        add_rows(&now, "gone", &gone);
-        bool changed = buf_ok(&now) && !str_eq(buf_str(&now), buf_str(&k->saved));
-        if (changed && write_file(k, &running, &gone, &err)) {
-            LOG_LIMITED(LOG_WARN, "namesrv", "after a restart the name server will know former brokers only: %s",
-                        err.text);
-        } else if (changed) {
-            remove_older_file(k);
-            buf_clear(&k->saved);
-            buf_add_str(&k->saved, buf_str(&now));
-        }
-    }
+    pthread_mutex_lock(&k->saving);
+    int rc = save_changes(k, &arena, &now, err);
+    pthread_mutex_unlock(&k->saving);
     buf_free(&now);
     arena_free(&arena);
+    if (rc == 0)
+        return 0;
+    LOG_LIMITED(LOG_WARN, "namesrv", "after a restart the name server will know former brokers only: %s", err->text);
+    return fs_exists(fs_real(), k->path) ? -1 : 0;
 }
 
 static int64_t look_at_brokers(void *arg)
 {
-    save_brokers(arg);
+    (void)known_brokers_save(arg, &(struct err){0});
     return LOOK_MS;
 }
 
@@ -170,6 +182,7 @@ struct known_brokers *known_brokers_start(struct routes *routes, const char *fol
     k->routes = routes;
     struct arena arena = {0};
     repeater_init(&k->thread);
+    pthread_mutex_init(&k->saving, NULL);
     int r = fs_path(k->path, "%s/brokers.json", folder);
     r = r ? r : fs_path(k->older_path, "%s/absent.json", folder);
     if (r)
@@ -177,10 +190,9 @@ struct known_brokers *known_brokers_start(struct routes *routes, const char *fol
     else if ((r = load(k, &arena, back_ms)))
         err_sys(err, -r, "cannot read %s", k->path);
     arena_free(&arena);
-    k->is_loaded = r == 0;
     if (r || repeater_start_after(&k->thread, back_ms < LOOK_MS ? back_ms : LOOK_MS, "ns-brokers", look_at_brokers, k,
                                   err)) {
-        known_brokers_stop(k);
+        known_brokers_free(k);
         return NULL;
     }
     return k;
@@ -191,9 +203,15 @@ void known_brokers_stop(struct known_brokers *k)
     if (k == NULL)
         return;
     repeater_stop(&k->thread);
-    if (k->is_loaded)
-        save_brokers(k);
+    (void)known_brokers_save(k, &(struct err){0});
+}
+
+void known_brokers_free(struct known_brokers *k)
+{
+    if (k == NULL)
+        return;
     repeater_free(&k->thread);
+    pthread_mutex_destroy(&k->saving);
     buf_free(&k->saved);
     free(k);
 }

@@ -3,7 +3,7 @@
  * server can report those that do not come back. Without the file they would be forgotten if all name servers ended at
  * once, or if there is only one.
  *
- * Not thread-safe.
+ * Only known_brokers_save is thread-safe.
  */
 #ifndef CROCKET_NAMESRV_KNOWN_BROKERS_H
 #define CROCKET_NAMESRV_KNOWN_BROKERS_H
@@ -18,6 +18,9 @@ struct known_brokers;
 /* Reads brokers.json in the folder, and keeps it up to date. Brokers from the file have until back_ms to register
  * before they count as gone. A file that cannot be read is ignored. Returns NULL if the thread cannot be started. */
 struct known_brokers *known_brokers_start(struct routes *routes, const char *folder, int64_t back_ms, struct err *err);
-void known_brokers_stop(struct known_brokers *k); /* stops the thread and frees the list; accepts NULL */
+/* Saves changes now, and waits for the disk. Fails if an outdated file stays. */
+int known_brokers_save(struct known_brokers *k, struct err *err);
+void known_brokers_stop(struct known_brokers *k); /* stops the thread and saves a last time; accepts NULL */
+void known_brokers_free(struct known_brokers *k); /* accepts NULL */
 
 #endif

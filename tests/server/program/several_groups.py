@@ -1,6 +1,7 @@
 """What the tools have to get right once a cluster has several replica groups: share, drain and health, and the routes of Go's SDK."""
 
 import shutil
+from pathlib import Path
 
 from harness.machines import until
 from harness.protocols.admin_service import repeated
@@ -27,6 +28,11 @@ def brokers_for(language):
     channel.headers["x-mq-language"] = language
     [route] = channel.call("QueryRoute", {1: {2: "orders"}, 2: {1: 1, 2: {1: "127.0.0.1", 2: 8081}}})
     return {field(queue, 4, 1).decode() for queue in repeated(route, 2)}
+
+
+def known_brokers():
+    saved = Path("names/namesrv/brokers.json")
+    return saved.read_text() if saved.exists() else ""
 
 
 servers.start("names", "namesrv --data names")
@@ -56,7 +62,9 @@ exits(1, "c still has 1 topics, such as paused", "admin drain c -w 0 --finish")
 crocket("health")
 servers["c"].crash()
 exits(1, "broker c at .* does not run", "health", 30)
+until(lambda: '"c"' in known_brokers().partition('"gone"')[2], 90, "the name server saves that")
 crocket("admin cleanGoneBrokers")
+assert '"c"' not in known_brokers(), "it would be back after a crash"
 crocket("health")
 
 servers.stop()

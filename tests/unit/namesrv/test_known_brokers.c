@@ -37,6 +37,7 @@ static void start(int64_t back_ms)
 static void stop(void)
 {
     known_brokers_stop(known);
+    known_brokers_free(known);
     routes_free(routes);
 }
 
