@@ -67,6 +67,8 @@ static void find_all(struct folders *f, const struct server_conf *c)
     else if (c->roles != SERVER_PROXY) /* a proxy has no data */
         find_data(f, c, home);
     add_folder_of(f, c->file);
+    if (c->console_secret_file && !fs_exists(fs_real(), c->console_secret_file)) /* the console creates it */
+        add_folder_of(f, c->console_secret_file);
     const char *path = arena_printf(&f->arena, "%s/logs/rocketmqlogs", home);
     if (path && fs_exists(fs_real(), path)) /* servers that log to files have created the folder already */
         add_folder(f, str_from(path));
