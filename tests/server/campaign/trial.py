@@ -24,6 +24,9 @@ from .truth import CHECKS
 SETTLE_S = 75  # libcrocket asks for routes every 30 s
 HEALTHY_S = 70
 AGREE_S = 30
+# On a busy machine the first round takes all the time. A case has up to four clients, and each can cost a round when a server has closed
+# its idle connection or a master has gone back home.
+AGREE_ROUNDS = 6
 MEANWHILE_S, MEANWHILE_MOST = 0.5, 60  # crocket where shows 64 messages of a key
 AT_THE_END = "at the end"
 AT_ONCE = 12
@@ -233,10 +236,11 @@ class Trial:
             cases = [case for case in self.cases if case.has_messages and case.protocol in (protocols or (case.protocol,))]
             open_questions = [(f"{tool}:{case.kind}:{case.protocol}", check, case) for case in cases]
             self.result.checked |= {name for name, _, _ in open_questions}
-            is_repeated = False  # on a busy machine the first round takes all the time, and a master may go back home during it
+            rounds = 0
             while open_questions:
                 wrong = [(question, text) for question, text in zip(open_questions, self.each(ask, open_questions), strict=True) if text]
-                is_late, is_repeated, open_questions = is_repeated and time.monotonic() > end, True, []
+                rounds += 1
+                is_late, open_questions = rounds >= AGREE_ROUNDS and time.monotonic() > end, []
                 for question, text in wrong:
                     if is_late or known(question[0], self.result):
                         self.result.fail(question[0], f"wrong {when}", f"{question[2].topic}: {text}")
