@@ -90,7 +90,9 @@ static int begin_tls(struct net_stream *s, const char *address, enum net_stream_
     }
     int error = shake_hands(s, deadline_ms);
     if (error == ECONNRESET)
-        return err_set(err, error, "it closed the connection, as a server does that takes only plain ones");
+        return err_set(
+            err, error,
+            "it closed the connection, as a server does that takes only plain ones, or lacks this machine in its setting openTo");
     if (error == 0)
         return 0;
     long doubt = SSL_get_verify_result(s->tls->ssl);

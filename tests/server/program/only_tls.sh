@@ -28,7 +28,7 @@ says() {
     cat "$dir/out"
     failed=1
 }
-says 1 'It probably requires TLS: use --tls-config FILE' health
+says 1 'it probably requires TLS: use --tls-config FILE' health
 says 1 'name yours with --tls-config FILE' health --tls
 says 1 'crocket doctor --tls-config FILE' doctor
 says 0 broker health --tls-config "$dir/certs/admin.properties"
@@ -43,7 +43,7 @@ says 1 "$dir/certs/alice.pem" health --tls-config "$dir/moved/alice.properties"
 export XDG_CONFIG_HOME="$dir/config"
 unset NAMESRV_ADDR CROCKET_CONTEXT
 "$crocket" context add other -n 127.0.0.1:1 --tls-config "$dir/certs/admin.properties" && "$crocket" context use other || exit 1
-says 1 'It probably requires TLS' health
+says 1 'it probably requires TLS' health
 "$crocket" context add prod -n "127.0.0.1:1;$namesrv" --tls-config "$dir/certs/admin.properties" || exit 1
 says 0 broker health
 "$crocket" context add prod -n "localhost:${namesrv#*:}" --tls-config "$dir/certs/admin.properties" && "$crocket" context use prod || exit 1

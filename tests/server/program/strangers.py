@@ -79,13 +79,14 @@ for listens, options, variables in (
 METRICS = "--set metricsExporterType=PROM"
 server = start(
     "server",
-    f"server --data data {SMALL} --open-to {CLIENT} --http-port 8082 --enable-proxy --remoting-port 8083 --console-secret-file data/secret {METRICS}",
+    f"server --data data {SMALL} --open-to {CLIENT} --http-port 8082 --enable-proxy --remoting-port 8083 --console-secret-file secret {METRICS}",
     **dict(trustedAddresses=TRUSTED, legacyServers=LEGACY, metricsAllowedAddresses=f"{PROMETHEUS}/32", adminGrpcPort=8084, filterServerNums=1),
     **dict(externalListenPort=9877, externalBrokerHost="gateway"),
 )
 says(f"open to +this machine, its peers and {CLIENT}, without a login", server.log)
 is_closed_except_to(CLIENT, 9876, 9877, 10909, 10911, 10912, 5557, 8080, 8081, 8082, 8083, 8084)
 says(f"refused a connection from {STRANGER}, which is not in openTo", server.log, 60)
+exits(1, "add this machine to its setting openTo", f"topics -n {host.address}:9876")
 assert all(is_served(source, 10911, 0.3) for source in (TRUSTED, LEGACY, PROMETHEUS))
 host.run(CROCKET, *f"send orders -m own -n {host.address}:9876".split(), seconds=120)
 said = host.run(CROCKET, *f"admin updateBrokerConfig -b {host.address}:10911 -k openTo -v any".split(), check=False, seconds=120)
