@@ -35,7 +35,7 @@ PAGES_LEFT_OUT = {
 }
 
 # What runs before the first command of a page.
-CONFIGURE = "printf 'mappedFileSizeCommitLog=16777216\\nbrokerName=broker-a\\n' >/etc/crocket/broker.conf\n"
+CONFIGURE = "printf 'mappedFileSizeCommitLog=16777216\\nbrokerName=broker-a\\nopenTo=192.0.2.0/24\\n' >/etc/crocket/broker.conf\n"
 DEFAULT = CONFIGURE + "systemctl start crocket\n"
 MESSAGES = DEFAULT + "crocket admin updateTopic -c DefaultCluster -t orders\ncrocket send orders --key order-17 -m hello\n"
 SERVERS = """for i in 0 1 2; do
@@ -45,7 +45,7 @@ done
 wait
 export NAMESRV_ADDR='127.0.0.1:9876;127.0.0.2:9976;127.0.0.3:10076'
 """
-BROKERS = """crocket namesrv
+BROKERS = """crocket namesrv --listen 127.0.0.1
 export NAMESRV_ADDR=127.0.0.1:9876
 for i in 0 1 2 3; do
     name=$(echo abcd | cut -c $((i + 1)))
@@ -95,13 +95,13 @@ IN_SYNC = """crocket health --wait; for i in $(seq 30); do for at in 1:9878 2:99
 "$CROCKET" admin getSyncStateSet -a 127.0.0.$at -c DefaultCluster 2>&1; done | sort -u | grep -c ^InSync | grep -qx 9 && break; sleep 1; done"""
 CONTROLLERS = """sed 's/11:9878/11:9888/; s/12:9878/12:9898/' properties >controller.conf; ip address add 192.0.2.12/32 dev lo; \
 for n in n1 n2; do sed s/SelfId=n0/SelfId=$n/ controller.conf >$n.conf; crocket controller -c $n.conf --data $n; done"""
-MEMBER = """crocket broker --data member --broker-port 11011 --grpc-port -1 --console-port -1 --set haListenPort=11012 \
+MEMBER = """crocket broker --open-to 192.0.2.0/24 --data member --broker-port 11011 --grpc-port -1 --console-port -1 --set haListenPort=11012 \
 --set brokerName=broker-a --set enableControllerMode=true --set controllerAddr=HOST:9878"""
 CONTAINER = """port=12911; for n in x y z; do printf '%s\\n' brokerName=broker-$n listenPort=$((port += 100)) storePathRootDir=/var/lib/crocket/$n \
 mappedFileSizeCommitLog=16777216 >/etc/crocket/broker-$n.conf; done; cp properties container.conf; "$CROCKET" container -c container.conf >container.log 2>&1 & \
 for i in $(seq 300); do grep -qsx ready container.log && break; sleep 0.1; done"""
 WHEN = {
-    ("docs/legacy.md", "properties"): f'if grep -q brokerConfigPaths properties; then {CONTAINER}; else "$CROCKET" broker -c properties --check-config; fi',
+    ("docs/legacy.md", "properties"): f'if grep -q brokerConfigPaths properties; then {CONTAINER}; else "$CROCKET" broker -c properties --listen 127.0.0.1 --check-config; fi',
     ("docs/access.md", "crocket set user shop --new-secret"): "export ROCKETMQ_ACCESS_KEY=admin ROCKETMQ_SECRET_KEY='a long secret'",
     ("docs/access.md", "properties"): "cat properties >>/etc/crocket/broker.conf; systemctl start crocket",
     ("docs/backup.md", "find"): "systemctl stop crocket",
@@ -110,11 +110,11 @@ WHEN = {
     ("docs/install.md", "properties"): "crocket server -c properties --check-config",
     ("docs/monitoring.md", "properties"): "crocket server -c properties --check-config",
     ("docs/production.md", "properties"): "cp properties /etc/crocket/broker.conf",
-    ("docs/replicas.md", "properties"): f'if grep -q DLeger properties; then {CONTROLLERS}; else "$CROCKET" broker -c properties --check-config; fi',
+    ("docs/replicas.md", "properties"): f'if grep -q DLeger properties; then {CONTROLLERS}; else "$CROCKET" broker -c properties --listen 127.0.0.1 --check-config; fi',
     ("docs/replicas.md", "crocket admin getSyncStateSet"): "until crocket admin getControllerMetaData -a HOST:9878 | grep 'LeaderId.n[0-9]'; do sleep 0.2; done; "
     + MEMBER,
     ("docs/security.md", "sudo systemctl"): END_THEM,
-    ("docs/security.md", "properties"): "crocket topics --tls-config properties",
+    ("docs/security.md", "properties"): "if grep -q openTo properties; then crocket server -c properties --check-config; else crocket topics --tls-config properties; fi",
     ("docs/tutorial.md", "grep order-1"): "billed order-1 placed paid shipped",
     ("docs/tutorial.md", "rm bank-is-down"): "billed order-2 placed; is_dead_letter order-2; is_limited",
     ("docs/tutorial.md", "grep order-2"): "billed order-2 placed paid",
