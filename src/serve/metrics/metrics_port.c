@@ -1,9 +1,7 @@
 
 #include "base/codec/base64.h"
-#include "base/log.h"
 #include "broker/broker_conf.h"
 #include "broker/metrics/metrics.h"
-#include "net/legacy_servers.h"
 #include "net/trusted.h"
 #include "serve/metrics/metrics_source.h"
 #include "wire/http/server.h"
@@ -68,14 +66,7 @@ static const struct http_row rows[] = {{.path = "/metrics", .fn = answer}, {.pat
 
 static int read_readers(struct metrics_port *p, const struct broker_conf *conf, struct err *err)
 {
-    bool has_users = conf->authenticationEnabled || conf->aclEnable;
-    /* An upgrade must not end the monitoring. */
-    bool as_before = has_users && str_blank(str_from(conf->metricsAllowedAddresses)) && legacy_servers_upgraded_store();
-    p->open = !has_users || as_before;
-    if (as_before)
-        LOG(LOG_WARN, "metrics",
-            "anyone who can reach the port for metrics sees all topics and groups, because this server has run before with an "
-            "earlier release or without users; metricsAllowedAddresses=ADDRESS limits that to your Prometheus");
+    p->open = !conf->authenticationEnabled && !conf->aclEnable;
     return trusted_read(&p->trusted, "trustedAddresses", conf->trustedAddresses, err) ||
                    trusted_read(&p->allowed, "metricsAllowedAddresses", conf->metricsAllowedAddresses, err)
                ? -1
