@@ -78,7 +78,10 @@ static int begin_tls(struct net_stream *s, const char *address, enum net_stream_
         return -1;
     if (kind == NET_STREAM_TLS_HTTP2)
         SSL_set_alpn_protos(ssl, http2, sizeof http2);
-    if (kind != NET_STREAM_AS_CONFIGURED && tls_expect_public(ssl, host, err)) {
+    if (kind == NET_STREAM_TLS_UNCHECKED)
+        SSL_set_verify(ssl, SSL_VERIFY_NONE, NULL);
+    bool is_public = kind == NET_STREAM_TLS_PUBLIC || kind == NET_STREAM_TLS_HTTP2;
+    if (is_public && tls_expect_public(ssl, host, err)) {
         SSL_free(ssl);
         return -1;
     }
@@ -96,7 +99,7 @@ static int begin_tls(struct net_stream *s, const char *address, enum net_stream_
     if (error == 0)
         return 0;
     long doubt = SSL_get_verify_result(s->tls->ssl);
-    bool unknown = kind != NET_STREAM_AS_CONFIGURED && is_unknown_authority(doubt);
+    bool unknown = is_public && is_unknown_authority(doubt);
     return err_set(err, doubt == X509_V_ERR_CERT_HAS_EXPIRED ? EKEYEXPIRED : error, "%s%s", net_stream_error(s, error),
                    unknown ? "; if it has an authority of your own, name its file in tls.public.trustCertPath" : "");
 }
@@ -142,6 +145,12 @@ void net_stream_close(struct net_stream *s)
 int64_t net_stream_expires_ms(const struct net_stream *s)
 {
     return tls_until_ms(s->tls ? SSL_get0_peer_certificate(s->tls->ssl) : NULL);
+}
+
+bool net_stream_lacks_name(const struct net_stream *s, struct str host)
+{
+    X509 *x = s->tls ? SSL_get0_peer_certificate(s->tls->ssl) : NULL;
+    return x && !tls_certificate_is_generated(x) && !tls_certificate_names(x, host);
 }
 
 const char *net_stream_error(const struct net_stream *s, int error)

@@ -6,6 +6,7 @@
 #define CROCKET_NET_STREAM_H
 
 #include "base/err.h"
+#include "base/str.h"
 #include <stdbool.h>
 #include <stdint.h>
 #include <sys/types.h>
@@ -25,6 +26,7 @@ enum net_stream_kind {
     /* Always uses TLS and checks the certificate, for servers that are not RocketMQ's. */
     NET_STREAM_TLS_PUBLIC,
     NET_STREAM_TLS_HTTP2,
+    NET_STREAM_TLS_UNCHECKED, /* accepts any certificate, in order to look at it: send nothing */
 };
 
 /* Connects to the first address of "host:port" that answers. EKEYEXPIRED: the peer's certificate has expired. */
@@ -52,6 +54,8 @@ int net_stream_write(struct net_stream *s, const void *data, size_t len, int64_t
 bool net_stream_wait(struct net_stream *s, int64_t ms);
 /* Returns when the peer's certificate expires, by the wall clock; INT64_MAX without TLS. */
 int64_t net_stream_expires_ms(const struct net_stream *s);
+/* Returns whether the peer has a certificate that it was given, and that does not name the host. */
+bool net_stream_lacks_name(const struct net_stream *s, struct str host);
 /* Returns what an errno value of this stream means. */
 const char *net_stream_error(const struct net_stream *s, int error);
 

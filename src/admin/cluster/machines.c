@@ -171,6 +171,16 @@ static int may_stop(void *arg, struct err *err)
     return next == ROLLING_READY ? leave(m, m->hosts[m->at], err) : next;
 }
 
+int machines_run(struct machines_restart *m, const char *command, struct str machine, struct err *err)
+{
+    const char *host = need(arena_strz(&m->a->client.arena, machine));
+    /* The host name comes from a name server and becomes part of a shell command, so allow only harmless characters. */
+    if (host[strspn(host, "0123456789abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ.-_:[]")])
+        return err_set(err, EINVAL, "'%s' is not a host name", host);
+    const struct rolling_word words[] = {{"{}", host}, {"{peers}", m->peers}};
+    return rolling_run(command, words, m->peers ? 2 : 1, host, err);
+}
+
 static int restart(void *arg, struct err *err)
 {
     struct machines_restart *m = arg;
@@ -181,11 +191,7 @@ static int restart(void *arg, struct err *err)
                     : m->peers ? "restart its server now,"
                                : "restart its server now",
                     m->peers ? " with --peers " : "", m->peers ? m->peers : "");
-    /* The host name comes from a name server and becomes part of a shell command, so allow only harmless characters. */
-    if (command && host[strspn(host, "0123456789abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ.-_:[]")])
-        return err_set(err, EINVAL, "'%s' is not a host name", host);
-    const struct rolling_word words[] = {{"{}", host}, {"{peers}", m->peers}};
-    return command ? rolling_run(command, words, m->peers ? 2 : 1, host, err) : 0;
+    return command ? machines_run(m, command, m->hosts[m->at], err) : 0;
 }
 
 static int is_back(void *arg, struct err *err)

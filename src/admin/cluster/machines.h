@@ -45,6 +45,13 @@ bool machines_await_clients(struct machines_restart *m, struct str host, bool ha
 /* Moves all masters away from a machine, and waits until clients know the new routes. */
 int machines_free(struct machines_restart *m, struct str host, struct err *err);
 int machines_restart(struct machines_restart *m, struct err *err);
+/* Runs an operator's shell command for a machine, for which {} stands. */
+int machines_run(struct machines_restart *m, const char *command, struct str host, struct err *err);
+
+/* ---- restart_checks.c ---- */
+
+/* Fails if a server would not start again, or --check fails. brokers: all on these machines, "a:1;b:2". */
+int restart_checks(struct machines_restart *m, struct str brokers, struct err *err);
 
 /* ---- machine_drain.c ---- */
 

@@ -1,7 +1,7 @@
 /*
  * rollingRestart: restarts the machines of a cluster one after the other, without failed sends.
  *
- * For each machine: check that every broker group is in sync, move the machine's masters to other machines, wait until
+ * First check that all servers can start again (restart_checks.c). For each machine: check that every broker group is in sync, move the machine's masters to other machines, wait until
  * clients know the new routes and SDKs have finished its messages, restart the server, and wait until it is in sync and
  * listed by all name servers. At the end the masters move back.
  *
@@ -24,6 +24,9 @@ static const struct arg_option options[] = {
     {"r", "restart", "COMMAND", false,
      "shell command that restarts a machine's server, {} is the machine: 'ssh {} sudo systemctl restart crocket' (default: "
      "ask you to do it, and wait)"},
+    {NULL, "check", "COMMAND", false,
+     "shell command that has to succeed for all machines before the first one stops, {} is the machine; it replaces the "
+     "checks of older servers for openTo and certificates"},
     {"w", "wait", "SECONDS", false, "seconds for clients to update their routes before a machine stops (default 35)"},
     {"t", "timeout", "SECONDS", false,
      "seconds for SDKs to finish a machine's messages, and for it to be back and in sync (default 600)"},
@@ -173,12 +176,23 @@ static int move_home(struct machines_restart *m, struct str host, struct err *er
     return 0;
 }
 
+static int check_starts(struct restart *r, struct err *err)
+{
+    struct buf brokers = {0};
+    for (size_t i = 0; i < r->count; i++)
+        buf_printf(&brokers, "%s;", r->brokers[i].address);
+    int rc = restart_checks(&r->m, need_text(&brokers), err);
+    buf_free(&brokers);
+    return rc;
+}
+
 static int rolling_restart(struct admin *a, struct err *err)
 {
     struct restart r = {.m = {.are_well = are_well, .needs_it = look_before, .is_back = is_back}};
     struct machines_restart *m = &r.m;
     int rc =
         machines_begin(m, a, err) || find_machines(&r, err) || machines_settle(m, are_well, STR_NULL, err) ? -1 : 0;
+    rc = rc ? rc : check_starts(&r, err);
     if (rc == 0 && machines_restart(m, err)) {
         struct err why = *err;
         rc = err_set(err, why.code, "stopped after %zu of %zu machines: %s", m->at, m->host_count, why.text);

@@ -68,6 +68,8 @@ static size_t print(struct output *out, const struct findings *found)
     }
     if (found->count == 0)
         output_text(out, "Nothing found: name servers, brokers and groups are healthy.\n");
+    if (found->open_to.len)
+        output_text(out, "Who can connect: %.*s.\n", STR_ARG(found->open_to));
     return problems;
 }
 

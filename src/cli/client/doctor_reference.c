@@ -25,6 +25,7 @@ static const char introduction[] =
     "         Start it, or remove it from the lists of clients and brokers\n"
     "```\n"
     "\n"
+    "The last line says [who can connect](security.md#who-may-connect) to the brokers, if you may read their settings.\n"
     "If a machine is down, one finding says what that means for the cluster, and the findings that follow from it are listed beneath it.\n"
     "Some fixes take several steps, such as [replacing a machine](maintenance.md#replacing-a-machine) or [recovering from the loss of most machines](maintenance.md#losing-most-machines).\n"
     "\n"

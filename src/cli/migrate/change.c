@@ -92,28 +92,32 @@ static int may_stop(void *arg, struct err *err)
 
 /* ---- replacing a server ---- */
 
-/* Runs the operator's command. Its parameters are in environment variables, so that nothing needs quoting. */
-static int run_command(void *arg, struct err *err)
+int change_run(const char *command, const struct fleet_server *s, bool back, struct err *err)
 {
-    struct server_change *c = arg;
-    const struct fleet_server *s = fleet_next(c->fleet);
     const char *colon = strrchr(s->look->address, ':');
     char *host = need(str_dupz(address_host(str_from(s->look->address))));
     char *data = need(str_dupz(rmq_config_value(s->look->config, "storePathRootDir")));
     setenv("SERVER", s->is_namesrv ? "namesrv" : "broker", 1);
     setenv("HOST", host, 1);
     setenv("PORT", colon ? colon + 1 : "", 1);
-    setenv("TO", c->conf->aim->back ? "java" : "crocket", 1);
+    setenv("TO", back ? "java" : "crocket", 1);
     setenv("DATA", data, 1);
     free(data);
     free(host);
+    return rolling_run(command, NULL, 0, s->look->address, err);
+}
+
+static int run_command(void *arg, struct err *err)
+{
+    struct server_change *c = arg;
+    const struct fleet_server *s = fleet_next(c->fleet);
     server_text(s, c->name);
     snprintf(c->address, sizeof c->address, "%s", s->look->address);
     c->is_namesrv = s->is_namesrv;
     c->is_master = s->is_master;
     c->log_end = log_end(s->look);
     c->begun_ms = clock_mono_ms();
-    int rc = rolling_run(c->conf->command, NULL, 0, c->address, err);
+    int rc = change_run(c->conf->command, s, c->conf->aim->back, err);
     c->ran_ms = clock_mono_ms();
     return rc;
 }

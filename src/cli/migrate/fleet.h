@@ -6,10 +6,8 @@
 #ifndef CROCKET_CLI_MIGRATE_FLEET_H
 #define CROCKET_CLI_MIGRATE_FLEET_H
 
+#include "client/admin/exposure.h"
 #include "client/admin/look.h"
-
-/* A configuration key that all servers of Crocket have, and none of Java's. */
-#define OWN_KEY "administrationFromAnywhere"
 
 struct fleet_server {
     const struct look *look;

@@ -51,6 +51,16 @@ void find_retries(struct migrate_findings *f, struct rmq_client *c, const struct
 /* Has the masters record the retained messages that Java's brokers cannot read. */
 int give_up_retained(struct rmq_client *c, const struct fleet *fleet, struct err *err);
 
+/* ---- starts.c: reports the servers in whose place Crocket would not work ---- */
+
+bool start_needs_open_to(const struct fleet_server *s);
+void find_strangers(struct migrate_findings *f, const struct fleet *fleet);
+/* Reports that administrators and replicas need trustedAddresses. */
+void find_untrusted(struct migrate_findings *f, const struct fleet *fleet);
+void find_certificates(struct migrate_findings *f, struct rmq_client *c, const struct fleet *fleet);
+/* Runs the command of --check for each server that is not replaced yet. */
+void find_failed_checks(struct migrate_findings *f, const struct fleet *fleet, const char *command);
+
 /* ---- step.c: prints the commands with which the operator replaces a server ---- */
 
 struct step {
@@ -59,6 +69,7 @@ struct step {
     const char *reach; /* options for crocket's tools to reach the name servers: "-n 'a:9876' --tls" */
     const char *again; /* command that continues the migration: "crocket migrate ..." with all options */
     bool discards_retained, has_retry_topic_v2;
+    const char *open_to; /* for the servers that need one; NULL: none */
 };
 
 void step_tell(struct step *t, const struct fleet_server *s);
@@ -74,6 +85,8 @@ struct change_conf {
     int64_t back_s;      /* time limit for a replaced server to start and be in sync, in seconds */
 };
 
+/* Runs an operator's command for a server. Its parameters are in environment variables, so that nothing needs quoting. */
+int change_run(const char *command, const struct fleet_server *s, bool back, struct err *err);
 /* Replaces all servers. Reads the state of the cluster again after each one. */
 int change_all(const struct change_conf *conf, struct fleet *f, struct err *err);
 

@@ -8,14 +8,17 @@
  * command repeats it.
  */
 #include "admin/option_rules.h"
+#include "base/need.h"
 #include "cli/cmd.h"
 #include "cli/context/context.h"
 #include "cli/migrate/migrate.h"
+#include "cli/server/conf/strangers.h"
 #include "client/admin/retained.h"
 #include "client/tls_option.h"
 
 #include <errno.h>
 #include <stdio.h>
+#include <stdlib.h>
 
 enum { ANSWER_MS = 20000, CLIENTS_S = 35, BACK_S = 600, SERVERS_MAX = 100000 };
 
@@ -28,6 +31,12 @@ static const struct arg_option options[] = {
     {NULL, RETRY_TOPIC_V2, NULL, false, "with --back: RocketMQ's brokers will run with enableRetryTopicV2=true"},
     {NULL, "servers", "N", false,
      "how many name servers and brokers there are: nothing continues while one is missing"},
+    {NULL, "open-to", "LIST", false,
+     "addresses or ranges that may connect to servers without users, or any (default $CROCKET_OPEN_TO); the commands of "
+     "--check and --change get it in that variable"},
+    {NULL, "check", "COMMAND", false,
+     "shell command with the variables of --change that has to succeed for all servers first; it replaces the checks for "
+     "openTo and certificates"},
     {NULL, "leave", "GROUP", false,
      "send the producers of this replica group to the others; returns when they have left"},
     {NULL, "change", "COMMAND", false,
@@ -49,6 +58,7 @@ struct migration {
     struct fleet fleet;
     int64_t servers; /* number of servers in the cluster; 0: not given */
     int64_t clients_s, back_s;
+    const char *open_to;           /* NULL: not given */
     char reach[2048], again[4096]; /* options that reach the name servers; command that continues the migration */
 };
 
@@ -58,10 +68,15 @@ static void add_option(struct migration *m, char *out, size_t size, const char *
 {
     const char *value = args_get(&m->args, name);
     size_t len = strlen(out);
+    struct buf quoted = {0};
+    for (const char *c = value; c && *c; c++)
+        buf_add_str(&quoted, *c == '\'' ? STR_LIT("'\\''") : str_make(c, 1));
+    const struct str text = need_text(&quoted);
     if (value && *value)
-        snprintf(out + len, size - len, " --%s '%s'", name, value);
+        snprintf(out + len, size - len, " --%s '%.*s'", name, STR_ARG(text));
     else if (value)
         snprintf(out + len, size - len, " --%s", name);
+    buf_free(&quoted);
 }
 
 static void describe(struct migration *m)
@@ -79,6 +94,8 @@ static void describe(struct migration *m)
     add_option(m, m->again, sizeof m->again, "back");
     add_option(m, m->again, sizeof m->again, DISCARD_RETAINED);
     add_option(m, m->again, sizeof m->again, RETRY_TOPIC_V2);
+    add_option(m, m->again, sizeof m->again, "open-to");
+    add_option(m, m->again, sizeof m->again, "check");
     len = strlen(m->again);
     snprintf(m->again + len, sizeof m->again - len, " --servers %zu", servers);
 }
@@ -106,11 +123,27 @@ static void tell_servers(struct migration *m)
     output_table_end(&m->out);
 }
 
+/* Only a command on a server's machine sees the file and the options of its next start, so its verdict counts instead. */
+static void check_starts(struct migration *m, struct migrate_findings *found)
+{
+    const char *command = args_get(&m->args, "check");
+    if (command)
+        find_failed_checks(found, &m->fleet, command);
+    if (m->aim.back || m->fleet.changed == m->fleet.count)
+        return;
+    if (command == NULL && m->open_to == NULL)
+        find_strangers(found, &m->fleet);
+    if (command == NULL)
+        find_certificates(found, &m->client, &m->fleet);
+    find_untrusted(found, &m->fleet);
+}
+
 static int tell_differences(struct migration *m)
 {
     static const struct column columns[] = {{NULL, "kind", 0}, {NULL, "text", 0}, {NULL, "mend", 0}};
     struct migrate_findings found = {.out = &m->out};
     output_rows(&m->out, "differences", columns, 3);
+    check_starts(m, &found);
     find_differences(&found, &m->fleet);
     find_controllers(&found, &m->client, &m->fleet);
     find_avoided(&found, &m->client, &m->fleet);
@@ -176,7 +209,8 @@ static int lead(struct migration *m, struct err *err)
                           &m->fleet, err);
     if (fleet_in_sync(&m->fleet, err))
         return -1;
-    struct step step = {&m->out, &m->fleet, m->reach, m->again, discards, args_has(&m->args, RETRY_TOPIC_V2)};
+    struct step step = {&m->out,   &m->fleet, m->reach, m->again, discards, args_has(&m->args, RETRY_TOPIC_V2),
+                        m->open_to};
     step_tell(&step, next);
     return 0;
 }
@@ -184,6 +218,8 @@ static int lead(struct migration *m, struct err *err)
 static const struct option_rule rules[] = {
     {"change", .not_with = "--leave"},
     {DISCARD_RETAINED, .only = "--back"},
+    {"open-to", .not_with = "--back --leave"},
+    {"check", .not_with = "--leave"},
     {"leave", .once = true},
     {"wait", .only = "--leave --change"},
     {"timeout", .only = "--change"},
@@ -191,13 +227,30 @@ static const struct option_rule rules[] = {
     {0},
 };
 
+static int read_open_to(struct migration *m, struct err *err)
+{
+    const char *given = args_get(&m->args, "open-to"), *check = args_get(&m->args, "check");
+    const char *list = given ? given : getenv("CROCKET_OPEN_TO");
+    if (check && str_blank(str_from(check)))
+        return err_set(err, ARGS_WRONG, "--check is empty; give a shell command");
+    if (str_blank(str_from(list)))
+        return given ? err_set(err, ARGS_WRONG, "--open-to is empty; give addresses") : 0;
+    if (strangers_check_list(list, err)) {
+        err->code = ARGS_WRONG;
+        return -1;
+    }
+    m->open_to = list;
+    return given && setenv("CROCKET_OPEN_TO", given, 1) ? err_sys(err, errno, "cannot set CROCKET_OPEN_TO") : 0;
+}
+
 static int begin_migration(struct migration *m, struct err *err)
 {
     m->clients_s = CLIENTS_S;
     m->back_s = BACK_S;
     if (option_rules_check(&m->args, rules, err) || args_i64(&m->args, "wait", 0, 3600, &m->clients_s, err) ||
         args_i64(&m->args, "timeout", 1, 86400, &m->back_s, err) ||
-        args_i64(&m->args, "servers", 1, SERVERS_MAX, &m->servers, err) || tls_option_use(&m->args, err))
+        args_i64(&m->args, "servers", 1, SERVERS_MAX, &m->servers, err) || read_open_to(m, err) ||
+        tls_option_use(&m->args, err))
         return -1;
     m->aim = (struct aim){&m->client, args_get(&m->args, "clusterName"), args_has(&m->args, "back")};
     return rmq_init(&m->client, args_get(&m->args, "namesrvAddr"), ANSWER_MS, err);

@@ -5,6 +5,7 @@
  */
 #include "cli/migrate/migrate.h"
 
+#include "base/need.h"
 #include "client/admin/retained.h"
 
 #include <stdarg.h>
@@ -80,33 +81,43 @@ static void copy_users_later(struct step *t, const struct fleet_server *s)
             s->look->address);
 }
 
-static void start_broker(struct step *t, const struct fleet_server *s, struct str on)
+/* ---- the new server ---- */
+
+/* Prints the command that starts Crocket. more: a further option, with a space before it. */
+static void start_crocket(struct step *t, const struct fleet_server *s, struct str on, const char *more,
+                          const char *then)
 {
-    struct str data = told(s, "storePathRootDir"), namesrvs = told(s, "namesrvAddr");
-    char register_at[1200] = "";
-    if (!str_blank(namesrvs))
-        snprintf(register_at, sizeof register_at, " -n '%.*s'", STR_ARG(namesrvs));
-    if (t->fleet->back)
-        command(t, on, "", "$ROCKETMQ_HOME/bin/mqbroker -c FILE%s", register_at);
+    struct str namesrvs = told(s, "namesrvAddr"), table = told(s, "kvConfigPath");
+    struct buf line = {0};
+    if (s->is_namesrv)
+        buf_printf(&line, "mqnamesrv -c FILE");
     else
-        command(t, on, "", "crocket mqbroker -c FILE --data '%.*s'%s", STR_ARG(data), register_at);
-    if (t->fleet->back)
-        output_text(t->out, "\nFILE must have storePathRootDir=%.*s%s\n", STR_ARG(data),
-                    t->has_retry_topic_v2 ? " and enableRetryTopicV2=true" : "");
+        buf_printf(&line, "mqbroker -c FILE --data '%.*s'", STR_ARG(told(s, "storePathRootDir")));
+    if (s->is_namesrv && !str_blank(table))
+        buf_printf(&line, " --set kvConfigPath='%.*s'", STR_ARG(table));
+    if (!s->is_namesrv && !str_blank(namesrvs))
+        buf_printf(&line, " -n '%.*s'", STR_ARG(namesrvs));
+    if (t->open_to && start_needs_open_to(s))
+        buf_printf(&line, " --open-to '%s'", t->open_to);
+    const struct str text = need_text(&line);
+    command(t, on, then, "crocket %.*s%s", STR_ARG(text), more);
+    buf_free(&line);
 }
 
-/* ---- commands for a name server ---- */
-
-static void start_namesrv(struct step *t, const struct fleet_server *s, struct str on)
+static void start_java(struct step *t, const struct fleet_server *s, struct str on)
 {
-    struct str table = told(s, "kvConfigPath");
-    if (t->fleet->back)
+    struct str namesrvs = told(s, "namesrvAddr");
+    char register_at[1200] = "";
+    if (s->is_namesrv) {
         command(t, on, "", "$ROCKETMQ_HOME/bin/mqnamesrv -c FILE");
-    else
-        command(t, on, "", "crocket mqnamesrv -c FILE%s%.*s%s", str_blank(table) ? "" : " --set kvConfigPath='",
-                STR_ARG(table), str_blank(table) ? "" : "'");
-    if (t->fleet->back)
-        output_text(t->out, "\nFILE must have kvConfigPath=%.*s\n", STR_ARG(table));
+        output_text(t->out, "\nFILE must have kvConfigPath=%.*s\n", STR_ARG(told(s, "kvConfigPath")));
+        return;
+    }
+    if (!str_blank(namesrvs))
+        snprintf(register_at, sizeof register_at, " -n '%.*s'", STR_ARG(namesrvs));
+    command(t, on, "", "$ROCKETMQ_HOME/bin/mqbroker -c FILE%s", register_at);
+    output_text(t->out, "\nFILE must have storePathRootDir=%.*s%s\n", STR_ARG(told(s, "storePathRootDir")),
+                t->has_retry_topic_v2 ? " and enableRetryTopicV2=true" : "");
 }
 
 /* ---- commands for the next server ---- */
@@ -126,12 +137,17 @@ static void replace(struct step *t, const struct fleet_server *s)
         "\nOn %.*s, as the user that it runs as, with its configuration file as FILE, and all other options that it has\n"
         "now%s:\n\n",
         STR_ARG(on), s->is_namesrv ? "" : ", such as --enable-proxy");
+    if (!t->fleet->back)
+        start_crocket(t, s, on, " --check-config", " &&");
     command(t, on, " &&", "crocket mqshutdown %s", colon ? colon + 1 : "PORT");
     if (fleet_loses_users(t->fleet, s))
         copy_users(t, s, on);
     if (!s->is_namesrv && t->fleet->back)
         stop_sharing(t, s, on);
-    (s->is_namesrv ? start_namesrv : start_broker)(t, s, on);
+    if (t->fleet->back)
+        start_java(t, s, on);
+    else
+        start_crocket(t, s, on, "", "");
     if (fleet_loses_users(t->fleet, s) && !fleet_has_slave(t->fleet, s->look->name))
         copy_users_later(t, s);
 }

@@ -12,6 +12,10 @@
 bool tls_verifies_servers(const struct tls_conf *c);
 /* Returns whether a connection to this host checks the name. */
 bool tls_checks_name(const struct tls_conf *c, const char *host);
+/* Returns whether this process has tls.client.checkHost=false. */
+bool tls_names_are_off(void);
+/* Returns whether the text is a loopback address, with or without brackets, or localhost. Looks up no name. */
+bool tls_host_is_loopback(struct str host);
 
 /* Fails if servers with these settings would refuse each other's certificate under this host, which may have brackets.
  * source: the setting that has the host, for the error. */

@@ -53,6 +53,11 @@ bool tls_enabled(void)
     return all.conf.enable;
 }
 
+bool tls_names_are_off(void)
+{
+    return all.conf.check_host == TLS_CHECK_NO;
+}
+
 bool tls_covers_replication(void)
 {
     return all.conf.replication;

@@ -30,6 +30,7 @@ int tls_expect_public(SSL *s, const char *host, struct err *err);
 int tls_try_file(const char *path, bool certificates, struct err *err);
 int64_t tls_until_ms(const X509 *x);                  /* returns when the certificate expires; INT64_MAX if x is NULL */
 bool tls_certificate_names(X509 *x, struct str host); /* names.c; the host may have brackets */
+bool tls_certificate_is_generated(X509 *x);           /* names.c; a server without one of its own has made it up */
 /* Returns OpenSSL's reason for the last failure on this thread. */
 const char *tls_reason(void);
 

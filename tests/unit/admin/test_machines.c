@@ -143,6 +143,30 @@ static void commands_wait_while_the_controllers_elect_a_leader(void **state)
     }
 }
 
+static void an_upgrade_that_would_fail_does_not_begin(void **state)
+{
+    static const struct {
+        const char *config, *options, *printed;
+    } lines[] = {
+        {"", "", "it has no users, so this release starts there only with openTo"},
+        {"", "--check false", "--check has failed for 2 of 2 machines"},
+        {"openTo=any\n", "--check false", "--check has failed"},
+        {"", "--check true", NULL},
+        {"openTo=any\n", "", NULL},
+    };
+    for (size_t i = 0; i < sizeof lines / sizeof lines[0]; i++) {
+        char config[200], command[200];
+        snprintf(config, sizeof config, "controllerAddr=HERE\nnamesrvAddr=HERE\nadministrationFromAnywhere=false\n%s",
+                 lines[i].config);
+        snprintf(command, sizeof command, "rollingRestart -w 0 -t 1 %s", lines[i].options);
+        const struct canned_answer answers[] = {{REQ_GET_BROKER_CONFIG, .body = config}, GROUP, TWO_COPIES};
+        RUN(answers, command);
+        assert_int_equal(exit_code, 1);
+        has(printed, lines[i].printed ? lines[i].printed : "stopped after 0 of 2 machines");
+        assert_int_equal(count(printed, "no server was stopped"), lines[i].printed != NULL);
+    }
+}
+
 /* The controller knows a replica's state from its heartbeats, which may be older than its entry in the in-sync set. */
 static void a_switch_waits_for_a_replica_that_has_just_joined(void **state)
 {
@@ -220,6 +244,7 @@ static void a_dry_run_lists_all_masters_of_the_machines_that_restart(void **stat
 int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(a_name_server_that_lacks_brokers_stops_a_rolling_restart),
+                                       cmocka_unit_test(an_upgrade_that_would_fail_does_not_begin),
                                        cmocka_unit_test(a_dry_run_lists_all_masters_of_the_machines_that_restart),
                                        cmocka_unit_test(a_machine_is_removed_only_while_the_others_run),
                                        cmocka_unit_test(the_group_of_a_machine_that_leaves_ends_if_it_is_empty),

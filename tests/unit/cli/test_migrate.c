@@ -89,6 +89,46 @@ static void asynchronous_flush_is_told_with_its_risk(void **state)
     assert_non_null(strstr(said, "a power failure can lose"));
 }
 
+static void a_server_without_users_needs_open_to(void **state)
+{
+    static const struct column columns[] = {{NULL, "kind", 0}, {NULL, "text", 0}, {NULL, "mend", 0}};
+    static const struct {
+        const char *config;
+        bool stops;
+    } lines[] = {{"bindAddress=0.0.0.0\nauthenticationEnabled=false\n", true},
+                 {"openTo=\n", true},
+                 {"bindAddress=127.0.0.1\n", false},
+                 {"openTo=10.0.0.0/8\n", false},
+                 {"authenticationEnabled=true\n", false},
+                 {"aclEnable=true\n", false}};
+    char said[6000];
+    for (size_t i = 0; i < sizeof lines / sizeof lines[0]; i++) {
+        struct fleet all = fleet(lines[i].config, "openTo=any\n", false);
+        struct output out;
+        struct migrate_findings f = {.out = &out};
+        all.count = 2;
+        begin(&out);
+        output_rows(&out, "differences", columns, 3);
+        find_strangers(&f, &all);
+        find_untrusted(&f, &all);
+        find_failed_checks(&f, &all, "test $HOST:$PORT != 192.0.2.1:2");
+        output_table_end(&out);
+        end(&out, said);
+        assert_int_equal(f.stops, 1 + lines[i].stops);
+        assert_int_equal(strstr(said, "which these lack: broker-a 0 (192.0.2.2:1)\"") != NULL, lines[i].stops);
+        assert_non_null(strstr(said, "the command for 192.0.2.1:2 failed"));
+        assert_non_null(strstr(said, "trustedAddresses"));
+
+        begin(&out);
+        step_tell(&(struct step){&out, &all, "", "", .open_to = "10.0.0.0/8"}, &servers[1]);
+        const char *check = strstr(end(&out, said), "--check-config");
+        assert_true(check && check < strstr(said, "mqshutdown"));
+        assert_int_equal(strstr(said, "--open-to '10.0.0.0/8'") != NULL, lines[i].stops);
+    }
+    const struct look namesrv = {.config = STR_LIT("aclEnable=true\n")};
+    assert_true(start_needs_open_to(&(struct fleet_server){.look = &namesrv, .is_namesrv = true}));
+}
+
 static void a_missing_part_stops_the_change(void **state)
 {
     char said[6000];
@@ -230,6 +270,7 @@ int main(void)
         cmocka_unit_test(defaults_are_not_worth_a_word),
         cmocka_unit_test(asynchronous_flush_is_told_with_its_risk),
         cmocka_unit_test(a_missing_part_stops_the_change),
+        cmocka_unit_test(a_server_without_users_needs_open_to),
         cmocka_unit_test(a_setting_without_effect_is_told_once),
         cmocka_unit_test(java_does_not_know_our_own_keys),
         cmocka_unit_test(old_versions_stop_the_change),

@@ -95,8 +95,10 @@ static const char *reachable_host(const struct server_conf *c)
     return NULL;
 }
 
-static int check_entries(const char *list, struct err *err)
+int strangers_check_list(const char *list, struct err *err)
 {
+    if (str_ieq(str_trim(str_from(list)), STR_LIT("any")))
+        return 0;
     for (struct str rest = str_from(list), one; str_item(&rest, ',', &one);) {
         if (str_ieq(one, STR_LIT("any")))
             return err_set(err, EINVAL, "openTo=%s: write either any alone, or only addresses", list);
@@ -113,7 +115,7 @@ int strangers_check(const struct server_conf *c, struct err *err)
 {
     const char *host = reachable_host(c);
     if (has_open_to(c))
-        return is_open_to_any(c) ? 0 : check_entries(c->broker.openTo, err);
+        return strangers_check_list(c->broker.openTo, err);
     if (host == NULL || strangers_must_log_in(c))
         return 0;
     return err_set(

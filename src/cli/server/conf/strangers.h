@@ -16,6 +16,7 @@ bool strangers_cannot_reach(const char *host);
 bool strangers_must_log_in(const struct server_conf *c);
 /* Returns the address for "--listen auto": all addresses, unless nothing in the configuration concerns another machine. */
 const char *strangers_listen_host(struct server_conf *c);
+int strangers_check_list(const char *list, struct err *err); /* checks a value of openTo */
 /* Fails, with both remedies, if the server must not start. */
 int strangers_check(const struct server_conf *c, struct err *err);
 

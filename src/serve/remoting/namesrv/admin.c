@@ -59,6 +59,7 @@ static void get_config(struct rem_request *rq, const void *header)
     if (buf_ok(&text)) {
         rem_reply_begin(rq, &f, RESP_SUCCESS);
         rem_frame_str(&f, "crocketVersion", STR_LIT(CROCKET_VERSION));
+        rem_frame_str(&f, "hasUsers", str_from(namesrv_of(rq)->founders ? "true" : "false"));
         rem_reply_end(rq, &f, STR_NULL, buf_str(&text));
     } else {
         rem_reply(rq, RESP_SYSTEM_ERROR, "out of memory for the configuration");

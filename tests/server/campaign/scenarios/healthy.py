@@ -58,6 +58,8 @@ class Findings:
     def add(self, face: str, told: list[Told]) -> None:
         now = time.monotonic()
         for found in told:
+            if found.name in ("open-to-missing", "flush-unsafe"):  # true of the older release
+                continue
             before = self.last.get((face, found.text))
             self.last[face, found.text] = now
             if before is None or now - before > OVER_S:
@@ -151,10 +153,10 @@ class Care:
     def __init__(self, cluster: Cluster, clients: Clients) -> None:
         self.cluster, self.clients = cluster, clients
 
-    def restart(self) -> None:
+    def restart(self, *options: str) -> None:
         command = f"kill $(cat {self.cluster.folder}/${{0##*.}}/pid)"  # $0: the address of a machine
         done = subprocess.run(
-            [self.cluster.crocket, "admin", "rollingRestart", "--restart", f"sh -c '{command}' {{}}"],
+            [self.cluster.crocket, "admin", "rollingRestart", "--restart", f"sh -c '{command}' {{}}", *options],
             env=self.cluster.environment, text=True, capture_output=True, stdin=subprocess.DEVNULL)  # fmt: skip
         if done.returncode:
             self.clients.wrong.append(f"rollingRestart: {done.stdout}{done.stderr}")
@@ -162,7 +164,7 @@ class Care:
     def upgrade(self) -> None:
         for machine in self.cluster.machines.values():
             machine.crocket = self.cluster.crocket
-        self.restart()
+        self.restart("--check", 'test -n "$CROCKET_OPEN_TO"')  # the machines have the same variable
 
     def move_master(self) -> None:
         self.cluster.admin("switchMaster", "-b", "broker-b")

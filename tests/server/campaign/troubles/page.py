@@ -73,6 +73,8 @@ NOT_TRIED = {
     "replica-stuck": "for causes that no other row has",
     "replica-lacks": "passes by itself",
     "replicas-joining": "lasts for seconds after a start (`tests/unit/client/test_doctor.c`)",
+    "open-to-any": "no fault: an operator has set it (`tests/server/program/who_connects.py`)",
+    "open-to-missing": "takes the previous release (`tests/server/program/open_to_upgrade.py`)",
     "flush-unsafe": "no fault: an operator has set it (`tests/server/program/safe_settings.py`)",
     "failover-unsafe": "no fault: an operator has set it (`tests/server/program/safe_settings.py`)",
     "replica-differs": "passes by itself when the repair is done",
