@@ -1,38 +1,44 @@
 /*
- * The list of trusted addresses. Addresses and ranges are read once. Host names are looked up at the start, and again
- * when a request comes from an unknown address: on a separate thread, since the resolver may hang, and at most once in
- * AGAIN_MS.
+ * The list of trusted addresses. Addresses and ranges are read once. Host names are looked up at the start, and then by
+ * one thread for all lists of the process, since the resolver may hang: every REFRESH_MS, and after AGAIN_MS already if a
+ * request has come from an unknown address.
  *
- * So a trusted machine with a new address is refused until that look-up has ended. If a name cannot be resolved, its
- * last addresses stay valid.
+ * So a trusted machine with a new address is refused until that look-up has ended, and its old address is trusted until
+ * then. If a name cannot be resolved, its last addresses stay valid.
  */
 #include "net/trusted.h"
 
-#include "os/clock.h"
 #include "os/thread.h"
 #include <ctype.h>
 #include <errno.h>
 #include <ifaddrs.h>
+#include <netdb.h>
 #include <netinet/in.h>
-#include <stdatomic.h>
-#include <stdio.h>
 #include <stdlib.h>
 
 /* ---- looking up host names ---- */
 
-enum { NAMES_MAX = 512, AGAIN_MS = 1000, REFRESH_MS = 3000 };
+enum { NAMES_MAX = 512, HOST_SIZE = 256, AGAIN_MS = 1000, REFRESH_MS = 3000 };
+
+struct known_name {
+    struct known_name *next;
+    int users; /* the lists that have it, and the thread while it looks it up; the last one frees it */
+    char host[HOST_SIZE];
+    struct address_range *found; /* any number, since one name can stand for all pods of a service */
+    size_t count;
+};
 
 struct trusted_names {
-    atomic_int users; /* users of the struct: the owner and the thread that looks up names; the last one frees it */
-    pthread_mutex_t lock;
-    bool looking;
-    int64_t looked_ms;
     size_t count;
-    struct {
-        char host[256];
-        struct net_addresses found; /* addresses of the name; count is 0 until it was resolved */
-    } at[NAMES_MAX];
+    struct known_name *at[NAMES_MAX];
 };
+
+static struct {
+    pthread_mutex_t lock; /* guards the members below and those of the names; never held during a look-up */
+    struct known_name *first;
+    bool has_thread;
+    struct waker waker; /* valid while there is a thread */
+} known = {.lock = PTHREAD_MUTEX_INITIALIZER};
 
 static bool is_name(struct str text)
 {
@@ -43,102 +49,143 @@ static bool is_name(struct str text)
             return false;
         letter |= isalpha((unsigned char)c) != 0;
     }
-    return letter && text.len < sizeof((struct trusted_names *)0)->at[0].host;
+    return letter && text.len < HOST_SIZE;
 }
 
-static void names_leave(struct trusted_names *n)
+/* The caller holds the lock. */
+static void leave(struct known_name *n)
 {
-    if (n == NULL || atomic_fetch_sub(&n->users, 1) > 1)
+    struct known_name **link = &known.first;
+    if (--n->users > 0)
         return;
-    pthread_mutex_destroy(&n->lock);
+    while (*link != n)
+        link = &(*link)->next;
+    *link = n->next;
+    free(n->found);
     free(n);
 }
 
-static void end_lookup(struct trusted_names *n)
+static void names_free(struct trusted_names *names)
 {
-    pthread_mutex_lock(&n->lock);
-    n->looking = false;
-    n->looked_ms = clock_mono_ms();
-    pthread_mutex_unlock(&n->lock);
+    pthread_mutex_lock(&known.lock);
+    for (size_t i = 0; names && i < names->count; i++)
+        leave(names->at[i]);
+    pthread_mutex_unlock(&known.lock);
+    free(names);
 }
 
-static void look_up(struct trusted_names *n)
+static bool read_answer(struct address_range *out, const struct addrinfo *answer)
 {
-    for (size_t i = 0; i < n->count; i++) {
-        struct net_addresses found;
-        struct err err;
-        char text[300];
-        snprintf(text, sizeof text, "%s:0", n->at[i].host);
-        if (net_addresses_parse(&found, str_from(text), &err))
-            continue; /* keep the last known addresses */
-        pthread_mutex_lock(&n->lock);
-        n->at[i].found = found;
-        pthread_mutex_unlock(&n->lock);
-    }
-    end_lookup(n);
-}
-
-static void look_up_again(void *names)
-{
-    look_up(names);
-    names_leave(names);
-}
-
-static bool add_name(struct trusted *t, struct str name)
-{
-    struct trusted_names *n = t->names ? t->names : calloc(1, sizeof *n);
-    if (n == NULL || n->count == NAMES_MAX)
+    struct net_address a = {.len = answer->ai_addrlen};
+    char text[64];
+    if ((answer->ai_family != AF_INET && answer->ai_family != AF_INET6) || a.len > sizeof a.sa)
         return false;
-    if (t->names == NULL) {
-        atomic_store(&n->users, 1);
-        pthread_mutex_init(&n->lock, NULL);
-        t->names = n;
+    memcpy(&a.sa, answer->ai_addr, a.len);
+    return address_range_read(out, net_address_host(&a, text));
+}
+
+static void look_up(struct known_name *n)
+{
+    struct addrinfo *answers = NULL;
+    size_t room = 1, count = 0;
+    if (getaddrinfo(n->host, "0", &(const struct addrinfo){.ai_socktype = SOCK_STREAM, .ai_flags = AI_NUMERICSERV},
+                    &answers))
+        return;
+    for (const struct addrinfo *a = answers; a; a = a->ai_next)
+        room++;
+    struct address_range *found = malloc(room * sizeof *found);
+    for (const struct addrinfo *a = answers; a && found; a = a->ai_next)
+        count += read_answer(&found[count], a);
+    freeaddrinfo(answers);
+    if (count == 0) {
+        free(found);
+        return;
     }
-    memcpy(n->at[n->count++].host, name.ptr, name.len);
-    return true;
+    pthread_mutex_lock(&known.lock);
+    free(n->found);
+    n->found = found;
+    n->count = count;
+    pthread_mutex_unlock(&known.lock);
 }
 
-static bool knows(const struct trusted_names *n, const struct net_address *a)
+/* The caller holds the lock, which is free during each look-up. */
+static void look_up_all(void)
 {
-    for (size_t i = 0; i < n->count; i++)
-        for (size_t k = 0; k < n->at[i].found.count; k++) {
-            struct address_range one;
-            char text[64];
-            if (address_range_read(&one, net_address_host(&n->at[i].found.list[k], text)) && address_range_has(&one, a))
-                return true;
-        }
-    return false;
-}
-
-static void refresh(struct trusted_names *n, int64_t older_than_ms)
-{
-    pthread_mutex_lock(&n->lock);
-    bool look = !n->looking && clock_mono_ms() - n->looked_ms > older_than_ms;
-    n->looking |= look;
-    pthread_mutex_unlock(&n->lock);
-    if (look) {
-        atomic_fetch_add(&n->users, 1);
-        if (thread_start_alone(look_up_again, n)) { /* on a separate thread, as the caller may be an event loop */
-            end_lookup(n);
-            names_leave(n);
-        }
+    for (struct known_name *n = known.first, *next; n; n = next) {
+        n->users++;
+        pthread_mutex_unlock(&known.lock);
+        look_up(n);
+        pthread_mutex_lock(&known.lock);
+        next = n->next;
+        leave(n);
     }
 }
 
-static bool names_have(struct trusted_names *n, const struct net_address *a)
+/* The thread ends when no list has a name any more. */
+static void follow_names(void *unused)
 {
-    pthread_mutex_lock(&n->lock);
-    bool known = knows(n, a);
-    pthread_mutex_unlock(&n->lock);
-    if (!known)
-        refresh(n, AGAIN_MS);
-    return known;
+    pthread_mutex_lock(&known.lock);
+    while (known.first) {
+        pthread_mutex_unlock(&known.lock);
+        thread_sleep_ms(AGAIN_MS);
+        waker_wait(&known.waker, REFRESH_MS - AGAIN_MS);
+        pthread_mutex_lock(&known.lock);
+        look_up_all();
+    }
+    waker_free(&known.waker);
+    known.has_thread = false;
+    pthread_mutex_unlock(&known.lock);
 }
 
-void trusted_refresh(const struct trusted *t)
+/* Returns NULL when out of memory or threads. The caller holds the lock. */
+static struct known_name *join(struct str host)
 {
-    if (t->names)
-        refresh(t->names, REFRESH_MS);
+    struct known_name *n = known.first;
+    if (!known.has_thread) {
+        waker_init(&known.waker);
+        if (thread_start_alone(follow_names, NULL)) {
+            waker_free(&known.waker);
+            return NULL;
+        }
+        known.has_thread = true;
+    }
+    while (n && !str_eqz(host, n->host))
+        n = n->next;
+    if (n == NULL) {
+        if ((n = calloc(1, sizeof *n)) == NULL)
+            return NULL;
+        memcpy(n->host, host.ptr, host.len);
+        n->next = known.first;
+        known.first = n;
+    }
+    n->users++;
+    return n;
+}
+
+static bool add_name(struct trusted *t, struct str host)
+{
+    if (t->names == NULL)
+        t->names = calloc(1, sizeof *t->names);
+    if (t->names == NULL || t->names->count == NAMES_MAX)
+        return false;
+    pthread_mutex_lock(&known.lock);
+    struct known_name *n = join(host);
+    pthread_mutex_unlock(&known.lock);
+    if (n)
+        t->names->at[t->names->count++] = n;
+    return n != NULL;
+}
+
+static bool names_have(const struct trusted_names *names, const struct net_address *a)
+{
+    bool has = false;
+    pthread_mutex_lock(&known.lock);
+    for (size_t i = 0; i < names->count && !has; i++)
+        has = address_ranges_have(names->at[i]->found, names->at[i]->count, a);
+    if (!has && known.has_thread)
+        waker_wake(&known.waker);
+    pthread_mutex_unlock(&known.lock);
+    return has;
 }
 
 /* ---- reading and searching the list ---- */
@@ -166,15 +213,15 @@ int trusted_read(struct trusted *t, const char *key, const char *text, struct er
                            "by commas",
                            key, STR_ARG(one));
     }
-    if (t->names)
-        look_up(t->names);
+    for (size_t i = 0; t->names && i < t->names->count; i++)
+        look_up(t->names->at[i]);
     return 0;
 }
 
 void trusted_free(struct trusted *t)
 {
     free(t->list);
-    names_leave(t->names);
+    names_free(t->names);
     *t = (struct trusted){0};
 }
 

@@ -1,7 +1,7 @@
 /*
  * Addresses with more rights than others, such as changing a server's configuration: those of the server's own machine,
- * and a list. Host names in the list are looked up at the start, and again when an address is not found, since a
- * machine may come back with a new address.
+ * and a list. Host names in the list are looked up at the start, and again every few seconds, since a machine may
+ * come back with a new address.
  *
  * Ownership: trusted_free frees the list. Thread-safe after trusted_read.
  */
@@ -24,8 +24,6 @@ bool trusted_is_entry(struct str text); /* returns whether the text is an addres
 bool trusted_has(const struct trusted *t, const struct net_address *a);
 /* Returns whether the address is in the list. The server's own machine does not count. */
 bool trusted_lists(const struct trusted *t, const struct net_address *a);
-/* Call it regularly, so that not even the first request from a name's new address is refused. Does not block. */
-void trusted_refresh(const struct trusted *t);
 bool trusted_is_empty(const struct trusted *t); /* returns whether the list is empty */
 /* Returns the address without its port, as text. */
 struct str net_address_host(const struct net_address *a, char text[64]);

@@ -101,7 +101,6 @@ void access_note_server(struct access *a, const struct access_user *u, const str
 /* Returns whether this address may be that of another broker: with users, it is of this machine or of trustedAddresses,
  * or the servers' user has signed a replica's request from there. */
 bool access_knows_server(const struct access *a, const struct net_address *from);
-void access_refresh_trusted(const struct access *a); /* see trusted_refresh */
 /* Returns the user for an unsigned request of a replica; NULL if the request must be signed. Unsigned requests are
  * accepted from legacy servers (net/legacy_servers.h) that have never signed one: while a cluster gets its users machine by
  * machine, some machines cannot sign yet. */

@@ -111,8 +111,3 @@ bool access_knows_server(const struct access *a, const struct net_address *from)
     return !a->authentication || trusted_has(&a->administration.trusted, from) ||
            has_server((struct access *)(uintptr_t)a, from, false);
 }
-
-void access_refresh_trusted(const struct access *a)
-{
-    trusted_refresh(&a->administration.trusted);
-}

@@ -169,7 +169,6 @@ void background_step(struct background *bg)
     member_filters_expire(b->member_filters);
     filter_record_save(b->member_filters);
     sdk_drain_expire(b, now);
-    access_refresh_trusted(b->access);
     expire_limits(bg, now);
     claim_upkeep_step(&bg->claims, b);
     grants_read_masters(b);

@@ -17,11 +17,15 @@
 
 static char hosts[] = "/tmp/crocket-hosts-XXXXXX";
 
+enum { PODS = 40 };
+
 static void write_hosts(const char *address)
 {
     FILE *f = fopen(hosts, "w");
     assert_non_null(f);
     fprintf(f, "127.0.0.1 localhost\n%s moving-machine\n", address);
+    for (int i = 1; i <= PODS; i++)
+        fprintf(f, "203.0.113.%d pods\n", i);
     fclose(f);
 }
 
@@ -31,6 +35,20 @@ static struct net_address address(const char *text)
     struct err err;
     assert_int_equal(net_address_parse(&a, str_from(text), &err), 0);
     return a;
+}
+
+static void check_all_addresses_of_a_name(void)
+{
+    struct trusted t;
+    struct err err;
+    char text[32];
+    assert_int_equal(trusted_read(&t, "openTo", "pods,moving-machine", &err), 0);
+    for (int i = 1; i <= PODS + 1; i++) {
+        snprintf(text, sizeof text, "203.0.113.%d:1", i);
+        const struct net_address pod = address(text);
+        assert_int_equal(trusted_lists(&t, &pod), i <= PODS);
+    }
+    trusted_free(&t);
 }
 
 static void a_name_is_looked_up_again(void **state)
@@ -51,12 +69,13 @@ static void a_name_is_looked_up_again(void **state)
     assert_int_equal(trusted_read(&t, "trustedAddresses", "198.51.100.0/24,moving-machine", &err), 0);
     assert_true(trusted_has(&t, &first));
     assert_false(trusted_has(&t, &second));
+    check_all_addresses_of_a_name();
     write_hosts("192.0.2.8");
     AWAIT(trusted_has(&t, &second));
     assert_true(trusted_has(&t, &second));
     assert_false(trusted_has(&t, &first));
     write_hosts("192.0.2.9");
-    AWAIT((trusted_refresh(&t), !trusted_has(&t, &second))); /* no unknown address has asked */
+    AWAIT(!trusted_has(&t, &second)); /* no unknown address has asked */
     assert_false(trusted_has(&t, &second));
     trusted_free(&t);
     unlink(hosts);
@@ -80,5 +99,6 @@ int main(void)
         cmocka_unit_test(a_name_is_looked_up_again),
         cmocka_unit_test(other_texts_are_refused),
     };
+    setenv("RESOLV_MULTI", "on", 1); /* or glibc takes only a name's first line of the hosts file */
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
