@@ -40,6 +40,11 @@ data:
         key=$(printf %s "$INNER_KEY" | sha256sum | cut -c -64) # has nothing that JSON or the file would need escaped
         printf '\ninnerClientAuthenticationCredentials={"accessKey":"inner","secretKey":"%s"}\n' "$key" >>/tmp/broker.conf
     fi
+    # Without users, the chart's Jobs and the machines of all shards are trusted beside the addresses of the file.
+    if [ -n "${TRUSTED_PODS-}" ]; then
+        listed=$(sed -n 's/^[[:space:]]*trustedAddresses[[:space:]]*=//p' /tmp/broker.conf | tail -n 1)
+        set -- "$@" --set "trustedAddresses=$TRUSTED_PODS${listed:+,$listed}"
+    fi
     exec "$ROCKETMQ_HOME/bin/docker-entrypoint.sh" -c /tmp/broker.conf "$@"
   is-started: |
     #!/bin/sh
@@ -91,6 +96,37 @@ spec:
   ports:
     - {name: nameserver, port: 9876}
     - {name: grpc, port: 8081}
+---
+# The servers know the cluster's own pods by this name. It has the machines too, since a name without any address would keep its last ones.
+apiVersion: v1
+kind: Service
+metadata:
+  name: rocketmq-pods
+  labels:
+    app.kubernetes.io/name: crocket
+    app.kubernetes.io/instance: rocketmq
+    app.kubernetes.io/version: "0.7.0"
+spec:
+  clusterIP: None
+  publishNotReadyAddresses: true
+  selector:
+    crocket/cluster: "rocketmq"
+---
+# The servers know the cluster's own pods by this name. It has the machines too, since a name without any address would keep its last ones.
+apiVersion: v1
+kind: Service
+metadata:
+  name: rocketmq-trusted
+  labels:
+    app.kubernetes.io/name: crocket
+    app.kubernetes.io/instance: rocketmq
+    app.kubernetes.io/version: "0.7.0"
+spec:
+  clusterIP: None
+  publishNotReadyAddresses: true
+  selector:
+    crocket/cluster: "rocketmq"
+    crocket/trusted: "true"
 
 ---
 apiVersion: apps/v1
@@ -117,8 +153,10 @@ spec:
         app.kubernetes.io/instance: rocketmq
         app.kubernetes.io/version: "0.7.0"
         app.kubernetes.io/component: machine
+        crocket/cluster: "rocketmq"
+        crocket/trusted: "true"
       annotations:
-        checksum/config: e1adb89ff0ed00053729d72788adc38dbe0c71aa2f0b85cfa3d7dd2f193dc61e
+        checksum/config: 09fa21b0c9c4329852989fc1b4f355289c90077f42b699a262d72f7a5d113104
         kubectl.kubernetes.io/default-container: crocket
     spec:
       automountServiceAccountToken: false
@@ -188,7 +226,10 @@ spec:
               value: rocketmq-0.rocketmq.$(NAMESPACE).svc.cluster.local:9876;rocketmq-1.rocketmq.$(NAMESPACE).svc.cluster.local:9876;rocketmq-2.rocketmq.$(NAMESPACE).svc.cluster.local:9876
             - name: CLUSTER
               value: DefaultCluster
-            
+            - name: CROCKET_OPEN_TO
+              value: "" # who may connect, such as 10.244.0.0/16. The servers do not start without it
+            - name: TRUSTED_PODS
+              value: rocketmq-trusted.$(NAMESPACE).svc.cluster.local
           ports:
             - {name: nameserver, containerPort: 9876}
             - {name: controller, containerPort: 9878}

@@ -13,6 +13,7 @@ from . import results
 CHART = "packaging/kubernetes/crocket"
 IMAGE = "crocket:current"
 MACHINES = ("rocketmq-0", "rocketmq-1", "rocketmq-2")
+CLIENTS = "192.0.2.0/24"  # the test itself, and the nodes that pass its connections on to a Service. No pod is in it
 COMMAND_S = 480  # a rolling restart is the longest
 
 Done = subprocess.CompletedProcess[str]
@@ -40,8 +41,9 @@ def execute(command: str, pod: str = MACHINES[0], check: bool = True) -> Done:
     return kubectl(f"exec {pod} -- {command}", check)
 
 
-def install(options: str = "", chart: str = CHART, image: str = IMAGE, check: bool = True) -> Done:
-    return shell(f"helm install rocketmq {chart} -n shop --create-namespace --set image={image} {options}", check)
+def install(options: str = "", chart: str = CHART, image: str = IMAGE, open_to: str = CLIENTS, check: bool = True) -> Done:
+    choice = f"--set openTo={open_to}" if open_to else ""
+    return shell(f"helm install rocketmq {chart} -n shop --create-namespace --set image={image} {choice} {options}", check)
 
 
 def upgrade(options: str = "", check: bool = True) -> Done:
@@ -54,6 +56,34 @@ def pods(component: str = "machine") -> dict[str, Any]:
 
 def pod_ids() -> set[str]:
     return {pod["metadata"]["uid"] for pod in pods().values()}
+
+
+def revisions() -> set[str]:
+    """Changes as soon as an upgrade has touched what the pods are made from."""
+    objects = get("statefulsets,deployments")["items"]
+    return {f"{one['metadata']['name']} {one['metadata']['generation']}" for one in objects} | {str(get("configmap rocketmq")["data"])} | pod_ids()
+
+
+def check_stops_early(name: str, options: str, saying: str, in_job: bool = False) -> None:
+    before = revisions()
+    done = upgrade(options, check=False)
+    if in_job:
+        results.fails(f"{name} fails the upgrade", done, "rocketmq-check")
+        results.works("the Job's log says why", kubectl("logs job/rocketmq-check --all-containers", check=False), saying)
+    else:
+        results.fails(f"{name} fails the upgrade", done, saying)
+    results.check("no pod was touched", revisions() == before)
+
+
+def refusals() -> str:
+    logs = kubectl("logs -l 'app.kubernetes.io/component in (machine,proxy)' --tail=-1 --prefix").stdout
+    assert logs
+    return "\n".join(line for line in logs.splitlines() if "which is not in openTo" in line)
+
+
+def check_no_refusals() -> None:
+    lines = refusals()
+    results.check("no server has refused a pod of the chart or a probe", not lines, why_not=lines)
 
 
 def node_of(pod: Any) -> str:

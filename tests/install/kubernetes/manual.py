@@ -1,13 +1,13 @@
-"""Runs the commands of docs/kubernetes.md as they are written, but with the image that the nodes have."""
+"""Runs the commands of docs/kubernetes.md as they are written, but with the image that the nodes have, and the range of the test's clients."""
 
 import re
 from pathlib import Path
 
 from harness.cluster import ROOT
 
-from .cluster import IMAGE, shell
+from .cluster import CLIENTS, IMAGE, shell
 
-PAGE = re.sub(r"registry\.example\.com/crocket:[\d.]+", IMAGE, Path(ROOT, "docs/kubernetes.md").read_text())
+PAGE = re.sub(r"registry\.example\.com/crocket:[\d.]+", IMAGE, Path(ROOT, "docs/kubernetes.md").read_text()).replace("10.244.0.0/16", CLIENTS)
 BLOCKS = re.findall(r"^```sh\n(.*?)^```", PAGE, re.M | re.S)
 
 

@@ -27,12 +27,14 @@ spec:
     metadata:
       labels: {{- include "crocket.labels" . | nindent 8 }}
         app.kubernetes.io/component: apply
+        {{- include "crocket.trustedLabels" . | nindent 8 }}
       annotations:
         kubectl.kubernetes.io/default-container: apply
     spec:
       {{- include "crocket.pod" . | nindent 6 }}
       restartPolicy: Never # keeps the log of each attempt
       initContainers: {{- include "crocket.copyFiles" (list . $resources) | nindent 8 }}
+        {{- with include "crocket.awaitAccess" (list . $resources (include "crocket.ownPods" .) (include "crocket.trustedPods" .)) }}{{ trim . | nindent 8 }}{{ end }}
       containers:
         - name: apply
           {{- include "crocket.container" . | nindent 10 }}

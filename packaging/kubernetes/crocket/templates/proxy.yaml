@@ -1,4 +1,4 @@
-{{- if and .Values.proxy.pods (not (include "crocket.shardName" .)) }}
+{{- if include "crocket.hasProxy" . }}
 apiVersion: apps/v1
 kind: Deployment
 metadata:
@@ -13,28 +13,29 @@ spec:
     metadata:
       labels: {{- include "crocket.labels" . | nindent 8 }}
         app.kubernetes.io/component: proxy
+        {{- include "crocket.ownLabels" . | nindent 8 }}
       annotations:
         checksum/config: {{ include "crocket.files" . | sha256sum }}
         kubectl.kubernetes.io/default-container: proxy
     spec:
       {{- include "crocket.pod" . | nindent 6 }}
       initContainers: {{- include "crocket.copyFiles" (list . .Values.proxy.resources) | nindent 8 }}
+        {{- with include "crocket.awaitAccess" (list . .Values.proxy.resources (include "crocket.ownPods" .)) }}{{ trim . | nindent 8 }}{{ end }}
       containers:
         - name: proxy
           {{- include "crocket.container" . | nindent 10 }}
-          args: [crocket, proxy, -n, "{{ .Release.Name }}-nameserver.$(NAMESPACE):9876", --listen, 0.0.0.0, --advertise, {{ .Values.proxy.advertise | default (printf "%s-proxy.$(NAMESPACE)" .Release.Name) | quote }}]
-          env:
-            - name: NAMESPACE
-              valueFrom: {fieldRef: {fieldPath: metadata.namespace}}
-            {{- include "crocket.credentials" . | nindent 12 }}
+          args: [{{ include "crocket.proxyArguments" . }}]
+          env: {{- include "crocket.proxyVariables" . | trim | nindent 12 }}
           ports:
             - {name: remoting, containerPort: 8080}
             - {name: grpc, containerPort: 8081}
-          readinessProbe:
-            tcpSocket: {port: grpc}
+          readinessProbe: # from inside, because a probe of the kind tcpSocket comes from the node, which need not be in openTo
+            exec: {command: [bash, -c, ": </dev/tcp/127.0.0.1/8081"]}
             periodSeconds: 5
+            timeoutSeconds: 10
           livenessProbe:
-            tcpSocket: {port: grpc}
+            exec: {command: [bash, -c, ": </dev/tcp/127.0.0.1/8081"]}
+            timeoutSeconds: 10
             failureThreshold: 6
           lifecycle:
             preStop: # until no new connections come here

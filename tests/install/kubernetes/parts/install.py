@@ -1,8 +1,24 @@
-"""A first installation, kubectl scale, and stopping all pods, on a single worker beside the tainted control plane."""
+"""A first installation that is open to its clients alone, kubectl scale, and stopping all pods, on a single worker beside the tainted control plane."""
 
 import time
 
-from ..cluster import await_ready, execute, first_send, get, install, kubectl, node_of, pods, shell, upgrade
+from .. import manual
+from ..cluster import (
+    IMAGE,
+    await_ready,
+    check_no_refusals,
+    check_stops_early,
+    execute,
+    first_send,
+    get,
+    install,
+    kubectl,
+    node_of,
+    pods,
+    refusals,
+    shell,
+    upgrade,
+)
 from ..load import Client, Load
 from ..results import check, fails, works
 
@@ -11,6 +27,8 @@ STOP_ALL_S = 45
 
 
 def first_install():
+    fails("an installation needs users or openTo", install(open_to="", check=False), "--set openTo=")
+    check("and creates nothing without them", not get("all,configmaps -l app.kubernetes.io/name=crocket")["items"])
     began = time.monotonic()
     install(f"--wait --set proxy.pods=1,config=maxMessageSize={MARK}")
     took = time.monotonic() - began
@@ -28,6 +46,26 @@ def look_around():
     check("but no pod's description", MARK not in str(get("pods,statefulsets,deployments,controllerrevisions")))
     works("metrics of another pod", execute("wget -q -O - http://rocketmq-1.rocketmq:5567/metrics", check=False), "rocketmq_broker_permission")
     works("the proxy works from another namespace", shell("crocket send first -m hello -n rocketmq-proxy.shop:8080", check=False))
+
+
+def serve_own_pods():
+    manual.follow("create secret generic shop-secrets", "SHOP_SECRET")
+    upgrade("--set-file apply.file=shop.yml --set apply.secret=shop-secrets")
+    works("the Job applies a file with users", kubectl("logs job/rocketmq-apply"), "3 changed")
+    kubectl("rollout restart deployment/rocketmq-proxy")
+    kubectl("rollout status deployment/rocketmq-proxy")
+    works("a proxy with a new address works at once", shell("crocket send first -m hello -n rocketmq-proxy.shop:8080", check=False))
+    upgrade("--set apply.file=")
+    check_no_refusals()
+
+
+def refuse_other_pods():
+    kubectl(f"run other --image {IMAGE} --command -- sleep 600")
+    kubectl("wait --for condition=Ready pod/other --timeout 120s")
+    for address in "rocketmq-nameserver:9876", "rocketmq-proxy:8080":
+        fails(f"another pod cannot send to {address}", execute(f"crocket send first -m hello -n {address}", "other", check=False), address)
+    check("the log names its address", f"from {get('pod other')['status']['podIP']}," in refusals())
+    kubectl("delete pod other --now")
 
 
 def scale_by_hand():
@@ -51,6 +89,9 @@ def stop_all(name, command):
 def test():
     first_install()
     look_around()
+    serve_own_pods()
+    refuse_other_pods()
+    check_stops_early("a misspelt setting", "--set config=maxMesageSize=4096", "maxMesageSize", in_job=True)
     load = Load([Client("java5")])
     with load.step("kubectl scale and back"):
         scale_by_hand()

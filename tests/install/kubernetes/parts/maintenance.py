@@ -1,4 +1,4 @@
-"""The manual's installation, and under load: a drained node, a lost volume, larger disks, and a proxy for clients outside."""
+"""The manual's installation, and under load: a drained node, a lost volume, and larger disks."""
 
 from harness.machines import until
 
@@ -36,15 +36,6 @@ def grow_disks():
     check("larger disks restart no pod", pod_ids() == before)
 
 
-def send_from_outside():
-    manual.follow("proxy.advertise=mq.example.com")
-    kubectl("rollout status deployment/rocketmq-proxy")
-    # There is no load balancer, so the name leads to the service. The file is that of confine.sh.
-    shell(f"echo {get('service rocketmq-proxy')['spec']['clusterIP']} mq.example.com >>/etc/hosts")
-    until(lambda: shell(": </dev/tcp/mq.example.com/8080", check=False).returncode == 0, 20, "kube-proxy knows the proxy")
-    works("a client outside sends through the proxy", shell("crocket send orders -m hello -n mq.example.com:8080", check=False))
-
-
 def test():
     manual.follow("helm install")
     check("the manual's installation has a node for each pod", len(set(map(node_of, pods().values()))) == 3)
@@ -53,8 +44,7 @@ def test():
         lose_volume()
     with load.step("drain"):
         drain()
-    with load.step("larger disks, and a proxy"):
+    with load.step("larger disks"):
         grow_disks()
-        send_from_outside()
     works("crocket doctor finds nothing", doctor())
     load.finish()

@@ -4,7 +4,7 @@ import textwrap
 from pathlib import Path
 
 from .. import manual
-from ..cluster import MACHINES, await_ready, doctor, execute, install, kubectl, pod_ids, upgrade
+from ..cluster import MACHINES, await_ready, check_stops_early, doctor, execute, install, kubectl, pod_ids, shell, upgrade
 from ..results import check, fails, works
 
 KEYLESS = "env -u ROCKETMQ_ACCESS_KEY -u ROCKETMQ_SECRET_KEY"
@@ -30,7 +30,8 @@ def install_everything():
     # Without --wait, so that the Job starts together with the machines.
     install(
         "--set proxy.pods=1,users.secret=rocketmq-users,tls.secret=rocketmq-tls,tls.only=true"
-        " --set apply.secret=shop-secrets --set-file apply.file=windows.yml"
+        " --set apply.secret=shop-secrets --set-file apply.file=windows.yml",
+        open_to="",
     )
     works("the Job waits for the cluster, and applies the file", job_log(), "3 changed")
     await_ready()
@@ -68,7 +69,18 @@ def check_jobs():
     check("no machine has restarted for these", pod_ids() == before)
 
 
+def check_certificates():
+    machines = [f"{machine}.rocketmq.shop.svc.cluster.local" for machine in MACHINES]
+    names = [*machines, "rocketmq-proxy.shop", "rocketmq-nameserver.shop"]
+    for number, missing in enumerate(names[2:]):
+        name = f"short-{number}"
+        shell(f"crocket cert server --dir certs --name {name} {' '.join(one for one in names if one != missing)}")
+        kubectl(f"create secret generic {name} --from-file=tls.crt=certs/{name}.pem --from-file=tls.key=certs/{name}-key.pem --from-file=ca.crt=certs/ca.pem")
+        check_stops_early(f"a certificate without {missing}", f"--set tls.secret={name}", f"does not name {missing}", in_job=True)
+
+
 def test():
     install_everything()
     check_access()
+    check_certificates()
     check_jobs()

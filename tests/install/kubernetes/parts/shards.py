@@ -1,11 +1,11 @@
-"""A shard is installed, upgraded and uninstalled under load, in a cluster without users."""
+"""A shard is installed, upgraded and uninstalled under load, in a cluster that has no users and is open to its clients alone."""
 
 import json
 
 from harness.machines import until
 
 from .. import manual
-from ..cluster import doctor, execute, install, kubectl, shell, upgrade
+from ..cluster import check_no_refusals, doctor, execute, install, kubectl, shell, upgrade
 from ..load import Client, Load
 from ..results import check, fails, works
 from ..shard import SMALL, TWO, await_machines, install_shard, job_log, running, uninstall, upgrade_shard
@@ -89,13 +89,14 @@ def shrink():
 
 
 def test():
-    install(f"--wait {SMALL} --set config=trustedAddresses=198.18.0.0/16")
+    install(f"--wait {SMALL}")
     load = Load([Client("java5")])
     with load.step("a shard is installed"):
         grow()
     check_upgrades()
     with load.step("a pod of the shard restarts"):
         restart_pod()
+    check_no_refusals()
     take_name_twice()
     with load.step("an uninstall fails, and is taken back"):
         keep_unread()
