@@ -5,6 +5,7 @@ import os
 import shutil
 import sys
 import time
+from pathlib import Path
 
 from harness.cluster import ROOT
 
@@ -28,6 +29,8 @@ def save_logs() -> None:
 
 if "KUBE" not in os.environ:  # or kubectl would find the user's own cluster
     sys.exit(__doc__)
+# On a busy machine, all nodes and clients together would get the processor time of one process. The group is that of confine.sh.
+Path("/sys/fs/cgroup/cpu/cpu.shares").write_text("4096")
 results.part = sys.argv[1]
 enter(sys.argv[2])
 began = time.monotonic()

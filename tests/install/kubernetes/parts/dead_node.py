@@ -5,7 +5,6 @@ It is the worst case: the node has a master, and any connection that a client ke
 
 import contextlib
 import time
-from pathlib import Path
 
 from harness.cluster import ROOT
 
@@ -38,8 +37,6 @@ def control(action, node):
 
 
 def test():
-    # This measures, so its four nodes and eleven clients must weigh more than one process. The group is that of confine.sh.
-    Path("/sys/fs/cgroup/cpu/cpu.shares").write_text("4096")
     install("--wait --set proxy.pods=2")
     node, other = map(node_of, pods("proxy").values())
     assert node != other, "both proxies are on one node"

@@ -50,7 +50,8 @@ def look_around():
 
 def serve_own_pods():
     manual.follow("create secret generic shop-secrets", "SHOP_SECRET")
-    upgrade("--set-file apply.file=shop.yml --set apply.secret=shop-secrets")
+    shell("sed s/orders/bills/ shop.yml >bills.yml")  # the notes have created that topic
+    upgrade("--set-file apply.file=bills.yml --set apply.secret=shop-secrets")
     works("the Job applies a file with users", kubectl("logs job/rocketmq-apply"), "3 changed")
     kubectl("rollout restart deployment/rocketmq-proxy")
     kubectl("rollout status deployment/rocketmq-proxy")
