@@ -49,7 +49,7 @@ static void note_open_namesrv(struct doctor *d)
 {
     struct rem_command response;
     for (const struct look *l = d->namesrvs.items; l < d->namesrvs.items + d->namesrvs.count; l++)
-        if (l->err.code == 0 && !doctor_is_here(l->address) &&
+        if (l->err.code == 0 && !doctor_is_here(l->address) && !doctor_disk_is_sick(d, str_from(l->address)) &&
             rmq_ask(&d->client, l->address, REQUEST_BODY(REQ_GET_NAMESRV_CONFIG, STR_NULL), &response, IGNORED) == 0 &&
             str_eqz(rem_ext(&response, "hasUsers"), "false") && exposure_of(response.body) == EXPOSURE_ANY) {
             doctor_finds(d, TROUBLE_OPEN_TO_ANY, OF(l->address));
