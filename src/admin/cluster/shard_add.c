@@ -24,7 +24,7 @@
 #include <errno.h>
 #include <stdlib.h>
 
-struct addition {
+struct shard_addition {
     struct shard_change shard;
     struct rmq_shards all;
     struct str peers; /* the name servers of the first machines */
@@ -32,7 +32,7 @@ struct addition {
 
 /* ---- the cluster ---- */
 
-static int find_peers(struct addition *n, struct err *err)
+static int find_peers(struct shard_addition *n, struct err *err)
 {
     struct rmq_client *c = &n->shard.a->client;
     struct rmq_machine any;
@@ -50,7 +50,7 @@ static int find_peers(struct addition *n, struct err *err)
 }
 
 /* An older name server would give clients routes without the shard. */
-static int check_versions(struct addition *n, struct err *err)
+static int check_versions(struct shard_addition *n, struct err *err)
 {
     struct rmq_client *c = &n->shard.a->client;
     struct rmq_machine one;
@@ -81,7 +81,7 @@ static int check_no_mirror(struct rmq_client *c, const struct rmq_brokers *maste
 }
 
 /* Finds a master of the first machines. A replica group made by hand has other controllers or hosts. */
-static int find_model(struct addition *n, const char **out, struct err *err)
+static int find_model(struct shard_addition *n, const char **out, struct err *err)
 {
     struct rmq_client *c = &n->shard.a->client;
     struct rmq_brokers masters;
@@ -159,7 +159,7 @@ static int is_whole(struct shard_change *s, struct err *err)
     return 0;
 }
 
-static int check_identity(struct addition *n, struct err *err)
+static int check_identity(struct shard_addition *n, struct err *err)
 {
     struct shard_change *s = &n->shard;
     const struct shard_entry *known = rmq_shard(&n->all, s->entry.name);
@@ -204,7 +204,7 @@ static int explain_refusal(struct err *err)
                    why.text);
 }
 
-static int check_fits(struct addition *n, const char *model, struct err *err)
+static int check_fits(struct shard_addition *n, const char *model, struct err *err)
 {
     struct shard_change *s = &n->shard;
     struct rmq_brokers masters;
@@ -243,14 +243,14 @@ static int is_listed(struct shard_change *s, struct err *err)
 static int give_all(struct shard_change *s, struct err *err)
 {
     const char *model;
-    if (shard_find_masters(s, err) || find_model(LIST_ENTRY(s, struct addition, shard), &model, err))
+    if (shard_find_masters(s, err) || find_model(LIST_ENTRY(s, struct shard_addition, shard), &model, err))
         return -1;
     return shard_give_keys(s, err) || shard_give_tables(s, model, err) ? -1 : 0;
 }
 
 /* Shards forward messages to each other, which they can once each has read the hosts. The new one can read them only after
  * the first machines have. */
-static void await_other_shards(const struct addition *n, int64_t entered_ms)
+static void await_other_shards(const struct shard_addition *n, int64_t entered_ms)
 {
     const size_t others = n->all.count - (rmq_shard(&n->all, n->shard.entry.name) != NULL);
     const int64_t left_ms = entered_ms + INT64_C(3) * MACHINES_READ_MS - clock_mono_ms();
@@ -258,7 +258,7 @@ static void await_other_shards(const struct addition *n, int64_t entered_ms)
         thread_sleep_ms(left_ms);
 }
 
-static int admit(struct addition *n, struct err *err)
+static int admit(struct shard_addition *n, struct err *err)
 {
     struct shard_change *s = &n->shard;
     const struct shard_entry *known = rmq_shard(&n->all, s->entry.name);
@@ -299,7 +299,7 @@ static const struct arg_option add_options[] = {
 
 static int add_shard(struct admin *a, struct err *err)
 {
-    struct addition n = {{a}};
+    struct shard_addition n = {{a}};
     if (find_peers(&n, err) || rmq_shards(&a->client, &n.all, err))
         return -1;
     if (shard_await(&n.shard, find_new, err) || admit(&n, err))
