@@ -19,5 +19,6 @@ WORKDIR /home/rocketmq/rocketmq-5.3.3/bin
 VOLUME /var/lib/crocket /home/rocketmq/store
 EXPOSE 9876 9878 10909 10911 10912 8080 8081
 HEALTHCHECK --interval=10s --start-period=60s CMD ["./healthcheck.sh"]
-# Clients are told the address given by --advertise, which they must be able to reach: docker run IMAGE --advertise ADDR
+# A server starts only with users or with the addresses that may connect: -e CROCKET_ADMIN=NAME:SECRET or -e CROCKET_OPEN_TO=10.0.0.0/8
+# Clients are told the address given by --advertise, which they must be able to reach: docker run -e ... IMAGE --advertise ADDR
 ENTRYPOINT ["./docker-entrypoint.sh"]

@@ -17,6 +17,8 @@ services:
       - --console-secret-file=/var/lib/crocket/console-secret
       - --set=externalListenPort=9877 # a name server port whose routes say 127.0.0.1 instead of crocket
       - --set=mappedFileSizeCommitLog=67108864 # 64 MiB instead of 1 GiB; cannot change once there is data
+    environment:
+      CROCKET_OPEN_TO: any # other containers of this network, and whoever reaches the ports below
     ports: # Clients do not sign, so only this machine may connect.
       - 127.0.0.1:9876:9877
       - 127.0.0.1:10909:10909 # routes name the broker's ports: keep both sides equal

@@ -171,12 +171,24 @@ check_packages() {
     return $result
 }
 
+# The upgrade of the packages from the last release whose services were open to everybody, under a real systemd.
+check_upgrade() {
+    need dpkg rpm python ip git
+    export_release CROCKET_0_6_0 0.6.0 || { say "skipped: $no_release" && return 77; }
+    build_executable release
+    debian_build
+    rm -rf $test_folder
+    RELEASE_KINDS='deb rpm' packaging/release $test_folder build/release build/package-debian || return 1
+    for tool in dpkg rpm; do as_root tests/install/packages/upgrade.sh $tool $test_folder "$CROCKET_0_6_0" "$(released_commit 0.6.0)" || return; done
+}
+
 # compose.yaml and the manual's lines on a Docker engine of the test's own, with the release or $CROCKET.
 check_docker() {
     need bash python ip
     bash -c '. tests/install/containers/tools.sh && need_confinement' || return
     need iptables busybox curl tzdata
     [ -n "${CROCKET:-}" ] || build_executable release
+    export_release CROCKET_0_6_0 0.6.0 || { say "skipped: $no_release" && return 77; }
     tests/install/containers/docker.sh "${CROCKET:-build/crocket}" python3 -B "$root/tests/install/containers/docker_manual.py"
 }
 
@@ -235,7 +247,7 @@ that have changed since CHANGED_SINCE, origin/main, or else the day before the l
   size                        the stripped executable has 12 MiB at most
   workflow                    the workflow for GitHub Actions, with actionlint
   alerts                      the rules for Prometheus, and the board for Grafana
-  docker, arm64, packages, cloud, systems
+  docker, arm64, packages, upgrade, cloud, systems
                               the ways to install Crocket: tests/install/README.md
 END
 }
@@ -262,7 +274,7 @@ cmd_check() {
     for part; do
         case $part in
         tidy | programs) set -- $changed ;;
-        format | includes | code | links | web | python | shell | clang | musl | size | workflow | alerts | arm64 | cloud | docker | packages | systems) set -- ;;
+        format | includes | code | links | web | python | shell | clang | musl | size | workflow | alerts | arm64 | cloud | docker | packages | upgrade | systems) set -- ;;
         *) die "check: there is no part \"$part\"; ./dev check --help lists them" ;;
         esac
         ("check_$part" "$@")

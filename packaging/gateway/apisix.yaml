@@ -18,6 +18,7 @@
 #       keepalive_requests 1000000000;    # by default a client has to connect again after 1000 calls
 #
 # APISIX offers no ALPN on port 8081, which the SDKs need. So TLS ends at Crocket, whose certificate must have the gateway's name.
+# Give Crocket users. Otherwise its openTo must name this machine and its clients, and port 9443 lets in everybody who reaches it.
 # With users, the plugin rocketmq-logger needs access_key and secret_key. Create its topic first.
 #
 # 10.0.0.11 and 10.0.0.12 are proxies. For a single broker leave only one line of each kind.

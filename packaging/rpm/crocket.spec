@@ -1,4 +1,5 @@
-# The package of an installed tree: packaging/release gives its folder as "root", "release_version", "release_revision" and "what_stays". Nothing is compiled here.
+# The package of an installed tree: packaging/release gives its folder as "root", "release_version", "release_revision", "what_stays" and "check_upgrade".
+# Nothing is compiled here.
 %global debug_package %{nil}
 %global __os_install_post %{nil}
 %global _build_id_links none
@@ -14,7 +15,7 @@ Version: %{release_version}
 Release: %{release_revision}
 Summary: Message broker that speaks the protocol of Apache RocketMQ
 License: Apache-2.0
-Requires(pre): /usr/sbin/useradd
+Requires(pre): /usr/sbin/useradd /usr/bin/gzip /usr/bin/sed /usr/bin/grep
 Provides: user(crocket) group(crocket)
 
 %description
@@ -27,9 +28,10 @@ cp -a %{root}/. %{buildroot}
 %pre
 getent passwd crocket >/dev/null ||
     useradd --system --user-group --home-dir /var/lib/crocket --no-create-home --shell /sbin/nologin crocket
+%include %{check_upgrade}
 
-# An error of systemd's leaves no package half installed or removed.
 %post
+# An error of systemd's leaves no package half installed or removed.
 [ ! -d /run/systemd/system ] || systemctl daemon-reload || :
 
 %preun

@@ -208,8 +208,8 @@ static int run_command(const char *name, int argc, char **argv)
         rc = fail(&args, &err);
     } else if (args_has(&args, "check-config")) {
         rc = conf.unknown_keys ? 1 : 0;
-        if (rc == 0)
-            printf("the configuration is valid\n");
+        /* The packages' check before an upgrade looks for these texts. */
+        puts(rc == 0 ? "the configuration is valid" : "a server would start, and ignore these lines");
     } else if (args_has(&args, "printConfigItem") || args_has(&args, "printImportantConfig")) {
         struct buf out = {0};
         server_conf_print(&conf, &out);

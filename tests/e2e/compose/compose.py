@@ -1,4 +1,4 @@
-"""Runs compose.yaml as Docker Desktop does, with the file's own command, host name, ports, volumes and health check.
+"""Runs compose.yaml as Docker Desktop does, with the file's own command, variables, host name, ports, volumes and health check.
 
 usage: compose.py COMPOSE_FILE BUNDLE WORK CROCKET JAVA_LIBRARIES SDK_PYTHON
 
@@ -29,6 +29,7 @@ HERE = Path(__file__).parent
 COMPOSE = yaml.safe_load(FILE.read_text())
 ((NAME, SERVICE),) = COMPOSE["services"].items()
 PROCESS = json.loads((BUNDLE / "config.json").read_text())["process"]
+VARIABLES = [f"{name}={value}" for name, value in SERVICE["environment"].items()]
 SECRET_FILE = re.findall(r"docker compose exec \w+ cat (\S+)", FILE.read_text())[0]
 CONSOLE = "http://localhost:8080"
 
@@ -87,7 +88,7 @@ class Container:
 
     def command(self, *words):
         user = "--userspec={uid}:{gid}".format(**PROCESS["user"])
-        enter = ("env", "-i", *PROCESS["env"], shutil.which("chroot"), user, str(self.root))
+        enter = ("env", "-i", *PROCESS["env"], *VARIABLES, shutil.which("chroot"), user, str(self.root))
         named = ("unshare", "-u", "sh", "-c", 'hostname "$0" && exec "$@"', SERVICE["hostname"])  # the broker's name comes from it
         return (*self.host.inside, *named, *enter, "/bin/sh", "-c", 'cd "$0" && exec "$@"', PROCESS["cwd"], *words)
 

@@ -22,11 +22,11 @@ print("user", "{uid}:{gid}".format(**process["user"]))
 print("entry", *process["args"])' "$image_dir/bundle/config.json" >"$image_dir/config"
 }
 
-# image_run NAME [KEY=VALUE]... COMMAND...: a container in the background; its output is in $image_dir/NAME.
+# image_run NAME [KEY=VALUE]... COMMAND...: a container in the background, with the variable that users add; its output is in $image_dir/NAME.
 image_run() {
     local name=$1
     shift
-    image_start "$@" >"$image_dir/$name" 2>&1 &
+    image_start CROCKET_OPEN_TO=any "$@" >"$image_dir/$name" 2>&1 &
     remember_pid $!
     image_pids="$image_pids $!"
 }
@@ -58,6 +58,12 @@ image_stop() {
     done
     image_pids=
     rm -f "$image_dir"/container-*
+}
+
+# image_advises COMMAND...: a container without a variable ends, and names both.
+image_advises() {
+    local said
+    ! said=$(image_start timeout 60 "$@" 2>&1) && echo "$said" && echo "$said" | grep -q CROCKET_OPEN_TO && echo "$said" | grep -q CROCKET_ADMIN
 }
 
 image_route_is() { image_exec "./mqadmin topicRoute -n localhost:9876 -t TBW102" | grep -q "$1"; }
@@ -104,6 +110,11 @@ part_image() {
     image_enter mount -t proc proc "$image_dir/bundle/rootfs/proc"
     image_enter mount --bind /dev "$image_dir/bundle/rootfs/dev"
     image_exec "echo $small >>\$ROCKETMQ_HOME/conf/broker.conf"
+
+    image_check 'without users or addresses: the server ends with advice' image_advises $entry
+    for i in nameserver broker controller proxy; do
+        image_check "and so does the role $i" image_advises env NAMESRV_ADDR=localhost:9876 $entry $i
+    done
 
     # The quick start's compose file: a container for each server.
     image_run container-namesrv $entry sh mqnamesrv
@@ -165,6 +176,13 @@ part_image() {
     image_run container-all $entry --set "$small"
     image_check 'options alone: everything starts' image_answers
     image_check 'options alone: the data are in the volume' image_exec '[ -d /var/lib/crocket/commitlog ]'
+    image_stop
+
+    image_run container-users CROCKET_OPEN_TO= CROCKET_ADMIN=admin:a-long-secret $entry --set "$small"
+    image_check 'users: everything starts' image_answers
+    image_check 'users: the health check needs no login' image_exec 'sh healthcheck.sh'
+    image_check 'users: a client needs one' image_exec '! crocket send hello -m open &&
+        ROCKETMQ_ACCESS_KEY=admin ROCKETMQ_SECRET_KEY=a-long-secret crocket send hello -m signed'
     image_stop
     image_enter umount "$image_dir/bundle/rootfs/proc" "$image_dir/bundle/rootfs/dev"
     image_compose

@@ -6,7 +6,7 @@ as_user() {
     local user=
     [ "$(id -u)" != 0 ] || user='setpriv --reuid=65534 --regid=65534 --clear-groups'
     # shellcheck disable=SC2086
-    (cd / && exec env -u NAMESRV_ADDR HOME="$install_home" $user "$@")
+    (cd / && exec env -u NAMESRV_ADDR -u CROCKET_OPEN_TO HOME="$install_home" $user "$@")
 }
 
 # install_check NAME COMMAND...
@@ -24,6 +24,10 @@ install_log_says() { grep -q "$2" "$install_home/logs/rocketmqlogs/$1"; }
 
 install_receives() { as_user "$2" tail hello --from-beginning --count 1 --raw -n "$NAMESRV" | grep -x "$1"; }
 
+install_advises() {
+    ! as_user timeout 60 sh "$1/mqnamesrv" -c "$install_home/namesrv.conf" >"$install_dir/advice" 2>&1 && grep 'openTo=' "$install_dir/advice"
+}
+
 # install_use NAME BIN: RocketMQ's quick start with the programs in BIN. The working directory is one that the user cannot write.
 install_use() {
     local name=$1 bin=$2 pid
@@ -32,6 +36,8 @@ install_use() {
     printf 'listenPort=%s\n' "$NAMESRV_PORT" >"$install_home/namesrv.conf"
     printf 'listenPort=%s\nbrokerIP1=127.0.0.1\nmappedFileSizeCommitLog=1048576\n' "$BROKER_PORT" >"$install_home/broker.conf"
     [ "$(id -u)" != 0 ] || chown -R 65534:65534 "$install_home"
+    install_check "$name: a server without users or openTo ends with advice" install_advises "$bin"
+    echo openTo=127.0.0.1 | tee -a "$install_home/namesrv.conf" >>"$install_home/broker.conf"
     as_user sh "$bin/mqnamesrv" -c "$install_home/namesrv.conf" >"$install_home/out" 2>&1 &
     remember_pid $!
     as_user sh "$bin/mqbroker" -n "$NAMESRV" -c "$install_home/broker.conf" >>"$install_home/out" 2>&1 &

@@ -20,6 +20,7 @@ OWNERS = {
     "cmake/*": "install",
     "packaging/release": "install",
     "packaging/debian/*": "install",
+    "packaging/upgrade/*": "install",
     "packaging/image/*": "image",
     "packaging/gateway/*": "gateway",
     "compose.yaml": "image",

@@ -51,7 +51,7 @@ shared_job(check/analyzer 4 "./dev check tidy @K@/@N@")
 
 dev_job(releases/programs tests/releases/run.sh)
 
-foreach(NAME docker arm64 packages cloud)
+foreach(NAME docker arm64 packages upgrade cloud)
   dev_job(install/${NAME} "./dev check ${NAME}")
 endforeach()
 dev_job(install/debian-readme "./dev check systems --steps advice,readme,single")

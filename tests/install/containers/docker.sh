@@ -2,6 +2,7 @@
 # docker.sh CROCKET COMMAND...: runs the command on a confined machine with a Docker engine of its own, and removes everything.
 #
 # The machine's address is $HOST_ADDRESS. The command starts in a folder with the image's archive, which is not loaded yet.
+# With CROCKET_0_6_0, the folder also has old.tar, an image with that executable.
 set -eu
 here=$(cd "$(dirname "$0")" && pwd)
 . "$here/tools.sh"
@@ -43,6 +44,7 @@ folder=$(mktemp -d)
 trap 'rm -rf "$folder"' EXIT
 chmod 755 "$folder"
 make_image "$1" "$folder/crocket-test-image.tar"
+[ -z "${CROCKET_0_6_0:-}" ] || make_image "$CROCKET_0_6_0" "$folder/old.tar"
 mkdir -p "$folder/.docker/cli-plugins"
 ln -s "$(find "$TOOLS/conda" -name docker-compose -type f | head -n 1)" "$folder/.docker/cli-plugins/"
 # A new environment and home, so that no context or variable of the user leads to another engine.

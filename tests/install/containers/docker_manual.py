@@ -13,7 +13,7 @@ from harness.machines import run, until
 from harness.servers import crocket, exits, page, says
 
 ROOT = Path(__file__).resolve().parents[3]
-PAGE = (ROOT / "docs/install.md").read_text()
+PAGE = re.sub(r"\\\n *", "", (ROOT / "docs/install.md").read_text())
 COMMANDS = re.findall(r"(?:^|`)((?:docker|crocket) [^`\n]+)", PAGE, re.M)
 CREATE_USER = "crocket create user shop --secret abcdefgh --topic orders"
 COMPOSED = "project-crocket-1"
@@ -85,15 +85,35 @@ def with_compose():
 
 
 def with_run():
-    line = documented("docker run -p").replace("docker run", "docker run -d --name one").replace("HOST-ADDRESS", os.environ["HOST_ADDRESS"])
+    address = os.environ["HOST_ADDRESS"]
+    line = documented("CROCKET_OPEN_TO").replace("docker run", "docker run -d --name one").replace("HOST-ADDRESS", address)
+    line = line.replace("CLIENTS", f"{address},198.18.0.1")  # the host's own clients can come through Docker's relay
     os.environ["NAMESRV_ADDR"] = f"{os.environ['HOST_ADDRESS']}:9876"
 
     def start():
         shell(line)
         await_health("one", "healthy")
 
+    def check_config(line):
+        return shell(re.sub(r"-p \S+", "", line).replace("-d --name one", "--rm") + " --check-config 2>&1; echo exit $?")
+
+    without_step = re.sub(r"-e \S+", "", line)
+    shell(without_step.replace("crocket --advertise", "crocket:old --advertise"))
+    await_health("one", "healthy")
+    older = CountedTopic("older")
+    says(r"CROCKET_OPEN_TO[\s\S]*exit 1", lambda: check_config(without_step))
+    says("is valid\nexit 0", lambda: check_config(line))
+    yield "beside 0.6.0, the new image's check asks for the variable"
+
+    older.send_until(lambda: shell("docker stop -t 60 one && docker rm one"))
+    shell(without_step)
+    assert shell("docker wait one") != "0"
+    says("CROCKET_OPEN_TO", lambda: shell("docker logs one 2>&1"))
+    shell("docker rm one")
+    yield "without it the container ends with advice"
+
     start()
-    yield "Docker reports the container healthy"
+    yield f"with it, Docker reports the container healthy: {older.count()}"
 
     administer("docker exec one")
     yield "users and keys change in the container"
@@ -121,11 +141,20 @@ def with_run():
     start()
     yield f"a volume of root works after chown: {topic.count()}"
 
+    shell("docker rm -f one && docker volume rm crocket")
+    line = documented("CROCKET_ADMIN").replace("docker run", "docker run -d --name one").replace("HOST-ADDRESS", address)
+    start()
+    assert crocket("send orders -m open", check=False).returncode != 0
+    os.environ.update(ROCKETMQ_ACCESS_KEY="admin", ROCKETMQ_SECRET_KEY="SECRET")
+    crocket("send orders -m signed")
+    yield "with users the container is healthy, and clients log in"
+
 
 def main():
     if "ENGINE_FOLDER" not in os.environ:
         sys.exit("this removes containers and volumes, so it runs only on an engine of its own: ./dev check docker")
     print("Docker", shell("docker version -f '{{.Server.Version}}'"))
+    shell("docker load -i old.tar && docker tag crocket crocket:old")
     shell(documented("docker load"))
     os.mkdir("project")
     os.chdir("project")

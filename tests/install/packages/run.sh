@@ -119,10 +119,10 @@ broken_systemd() {
     chmod 755 "$system/usr/sbin/systemctl"
 }
 
-# upgrade_one_machine TOOL: the command with that tool that the manual gives to rollingRestart, with its continued lines joined.
+# upgrade_one_machine TOOL [VERSION]: the command with that tool that the manual gives to rollingRestart, with its continued lines joined.
 upgrade_one_machine() {
     command=$(sed ':more; /\\$/{N; s/\\\n *//; b more;}' "$here/../../../docs/upgrades.md" |
-        sed -n "s/.*--restart 'ssh {} \"\(sudo $1 .*\)\"'\$/\1/p" | sed 's/sudo //g')
+        sed -n "s/.*--restart 'ssh {} \"\(sudo $1 .*\)\"'\$/\1/p" | sed "s/sudo //g; s/VERSION/${2:-}/")
     [ -n "$command" ] && inside env DEBIAN_FRONTEND=noninteractive sh -c "$command" </dev/null
 }
 
@@ -143,8 +143,11 @@ upgrade_by_apt() {
     broken_systemd
     check 'apt: an upgrade of the system leaves it alone' apt upgrade
     check 'apt: it is still there' deb_is 'hold ok installed 0.1.0$'
-    check 'apt: an upgrade asks nothing, also if a service does not start again' upgrade_one_machine apt-get
-    check 'apt: the new version is installed, and held' deb_is "hold ok installed $(dpkg-deb -f "$folder"/crocket_*_"$(dpkg --print-architecture)".deb Version)$"
+    new=$(dpkg-deb -f "$folder"/crocket_*_"$(dpkg --print-architecture)".deb Version)
+    check 'apt: an upgrade fails if the repository lacks the version' fails_with 'not found' upgrade_one_machine apt-get 99
+    echo 'deb file:/archived stable main' >>"$system/etc/apt/sources.list"
+    check 'apt: an upgrade asks nothing, also if a source is gone and a service does not start again' upgrade_one_machine apt-get "$new"
+    check 'apt: the new version is installed, and held' deb_is "hold ok installed $new$"
     check 'apt: the services were to start again' grep -x try-restart "$system/asked"
     check 'apt: the configuration is kept, and private' configuration_is_kept
 }
@@ -207,7 +210,7 @@ with_rpm() {
     package=$(ls "$folder"/*"$(uname -m)".rpm)
     new_system || return
     check 'rpm: reads the package' rpm --root "$system" -qpil "$package"
-    check 'rpm: needs nothing but the C library and a shell' test -z "$(rpm --root "$system" -qp --requires "$package" | grep -v '^lib[cm]\.so\|^ld-linux\|^rtld\|^rpmlib\|^/bin/sh\|^/usr/sbin/useradd\|^config(')"
+    check 'rpm: needs nothing but the C library, a shell and its tools' test -z "$(rpm --root "$system" -qp --requires "$package" | grep -v '^lib[cm]\.so\|^ld-linux\|^rtld\|^rpmlib\|^/bin/sh\|^/usr/sbin/useradd\|^/usr/bin/\(gzip\|sed\|grep\)$\|^config(')"
     check 'rpm: refuses the signature without its key' fails_with 'NOKEY\|NOT OK' inside rpmkeys --checksig -v "/srv/${package##*/}"
     check 'rpm: takes the key' inside rpmkeys --import /srv/crocket.asc
     check 'rpm: the signature is good' inside rpmkeys --checksig "/srv/${package##*/}"
