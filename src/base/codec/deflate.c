@@ -1,8 +1,9 @@
-/* Keeps a few zlib compressors for later calls, as creating one allocates much memory. */
+/* Keeps a few compressors for later calls, as creating one allocates much memory. */
 #include "base/codec/deflate.h"
 
 #include <libdeflate.h>
 #include <pthread.h>
+#include <stdatomic.h>
 #include <string.h>
 
 #if CROCKET_ZSTD
@@ -69,7 +70,17 @@ static size_t bound_zlib(size_t len)
 #if CROCKET_ZSTD
 static size_t pack_zstd(int level, struct str bytes, void *to, size_t room)
 {
-    size_t n = ZSTD_compress(to, room, bytes.ptr, bytes.len, level);
+    enum { KEPT_BYTES = 2 << 20 }; /* high levels need far more for a large body */
+    static _Atomic(ZSTD_CCtx *) spare;
+    ZSTD_CCtx *c = atomic_exchange(&spare, NULL);
+    if (c == NULL)
+        c = ZSTD_createCCtx();
+    if (c == NULL)
+        return 0;
+    size_t n = ZSTD_compressCCtx(c, to, room, bytes.ptr, bytes.len, level);
+    if (ZSTD_sizeof_CCtx(c) <= KEPT_BYTES)
+        c = atomic_exchange(&spare, c);
+    ZSTD_freeCCtx(c);
     return ZSTD_isError(n) ? 0 : n;
 }
 
