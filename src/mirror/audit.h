@@ -49,6 +49,7 @@ struct mirror_audit_args {
      * order configurations of name servers. */
     bool mends;
     const atomic_bool *stopping; /* ends the audit early, with a result that is of no use; may be NULL */
+    bool is_for_switch;
 };
 
 struct mirror_audit_result {

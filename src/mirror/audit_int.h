@@ -6,11 +6,13 @@
 
 struct audit_broker {
     struct mirror_side side;
+    const struct broker_data *data;
     const char *address; /* of its master; NULL: it cannot be asked */
     struct err why;      /* then the reason */
     bool java;           /* known only for brokers of the source that have a counterpart */
     struct map topics;   /* name -> struct topic_config *: the wanted topics that it has */
     struct map covered;  /* names of those that are in a part */
+    struct str refused;  /* private to audit_refusals.c; null: not asked yet */
 };
 
 struct audit_region {
@@ -64,6 +66,11 @@ void audit_survey(struct mirror_audit *a);
 struct audit_broker *audit_counterpart(struct mirror_audit *a, int region, const struct audit_broker *b);
 /* Makes findings of the topics that no pair of brokers has covered, and of those that have two homes. */
 void audit_the_rest(struct mirror_audit *a);
+
+/* ---- audit_refusals.c ---- */
+
+/* Makes a finding if a broker of the part refuses the other region's machines. Call it when all pairs are compared. */
+void audit_refusals(struct audit_part *part);
 
 /* ---- audit_checks.c, and others: the functions of checks.def. One that returns -1 makes the topic "unknown" ---- */
 

@@ -18,6 +18,7 @@ static void survey_broker(struct mirror_audit *a, struct audit_region *r, const 
     struct topic_config_wrapper all;
     struct err err;
     b->side = (struct mirror_side){str_from(r->client.namesrv), data->cluster, data->broker_name};
+    b->data = data;
     if (str_is_null(master)) {
         err_set(&b->why, ENOENT, "broker %.*s has no master", STR_ARG(data->broker_name));
         return;
@@ -300,4 +301,6 @@ void audit_the_rest(struct mirror_audit *a)
         find_leftovers(a, region, any_has_moved);
     }
     check_wholes(a);
+    for (size_t i = 0; i < a->part_count; i++)
+        audit_refusals(a->parts[i]);
 }

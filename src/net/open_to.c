@@ -105,10 +105,16 @@ static bool is_listed(const struct net_address *from)
     return found;
 }
 
+bool open_to_allows(const struct net_address *from)
+{
+    return !atomic_load(&state.is_limited) || net_address_is_loopback(from) || is_listed(from) ||
+           net_address_is_own(from);
+}
+
 bool open_to_admits(const struct net_address *from)
 {
     char text[64];
-    if (!atomic_load(&state.is_limited) || net_address_is_loopback(from) || is_listed(from) || net_address_is_own(from))
+    if (open_to_allows(from))
         return true;
     LOG_LIMITED(LOG_WARN, "net",
                 "refused a connection from %.*s, which is not in openTo; to serve it, add its address or range to that "

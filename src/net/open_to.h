@@ -18,7 +18,9 @@ int open_to_add(const char *key, const char *list, struct err *err);
 /* Replaces the list of the machines of other shards, which changes while the server runs. */
 int open_to_set_shard_machines(const char *hosts, struct err *err);
 
-/* Returns whether the address may connect. If not, logs it with the remedy, at a limited rate. Does not block. */
+/* Both return whether the address may connect, and do not block. The second is for a real connection: it logs a refusal with
+ * the remedy, at a limited rate. */
+bool open_to_allows(const struct net_address *from);
 bool open_to_admits(const struct net_address *from);
 
 #endif

@@ -20,6 +20,13 @@ int rmq_drain_sdks(struct rmq_client *c, const char *address, int64_t *longest_m
     return json || rmq_is_unsupported(err) ? 0 : -1;
 }
 
+int rmq_refused_host(struct rmq_client *c, const char *address, struct str machines, struct str *host, struct err *err)
+{
+    const struct json *json = rmq_ask_json(c, address, REQUEST_BODY(REQ_FIND_REFUSED_HOST, machines), err);
+    *host = json_str(json, "host");
+    return json ? 0 : -1;
+}
+
 int rmq_broker_config(struct rmq_client *c, const char *address, struct str *out, struct err *err)
 {
     return rmq_ask_text(c, address, REQ_GET_BROKER_CONFIG, out, err);

@@ -4,6 +4,9 @@
 #include "broker/admin/mirror_lags.h"
 #include "broker/config/config_change.h"
 #include "broker/history/broker_history.h"
+#include "net/lookup.h"
+#include "net/open_to.h"
+#include "net/trusted.h"
 #include "serve/remoting/broker_face_int.h"
 #include "store/store.h"
 #include "wire/remoting/headers/headers_admin.h"
@@ -191,7 +194,23 @@ static bool handle_mirror_report(struct rem_request *rq, const void *header, str
     return true;
 }
 
+/* The body has numeric addresses, separated by semicolons. Responds with the first host that may not connect. */
+static bool handle_refused_host(struct rem_request *rq, const void *header, struct jw *w, struct refusal *no)
+{
+    struct net_addresses from;
+    struct str refused = STR_LIT("");
+    char text[64];
+    if (!caller_may(CALLER(rq), MAY_GET, RESOURCE_CLUSTER, STR_NULL, no))
+        return false;
+    for (struct str rest = rq->cmd->body, one; refused.len == 0 && str_item(&rest, ';', &one);)
+        if (net_addresses_begin(&from, one) && from.count && !open_to_allows(&from.list[0]))
+            refused = net_address_host(&from.list[0], text);
+    jw_object(w, JW("host", refused));
+    return true;
+}
+
 static const struct rem_op rows[] = {
+    {REM_CODE(FIND_REFUSED_HOST), FACE_WRITE(handle_refused_host), .lane = REM_LANE_WORKER},
     {REM_CODE(GET_MIRROR_LAGS), FACE_WRITE(handle_mirror_lags), .lane = REM_LANE_WORKER},
     {REM_CODE(REPORT_MIRROR_LAGS), FACE_WRITE(handle_mirror_report), .lane = REM_LANE_WORKER},
     {REM_CODE(UPDATE_BROKER_CONFIG), .fn = handle_update, .lane = REM_LANE_WORKER},
