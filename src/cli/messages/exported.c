@@ -10,12 +10,16 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "base/codec/base64.h"
 #include "base/json/json.h"
+#include "base/need.h"
 #include "broker/topic/topic_manager.h"
 #include "message/resend.h"
 #include "message/topic_names.h"
+
+enum { READ_BYTES = 1 << 20 };
 
 /* Reads bytes from a JSON object: from one member as text, or from the other as hex digits. Returns false if both are
  * missing, or if out of memory. */
@@ -146,23 +150,33 @@ bool exported_is_message(struct str line)
     return is;
 }
 
-int exported_lines(struct arena *arena, int (*fn)(void *arg, struct str line, int64_t number, struct err *err),
-                   void *arg, struct err *err)
+int exported_lines(struct arena *arena, exported_line_fn *take, exported_flush_fn *flush, void *arg, struct err *err)
 {
-    char *line = NULL;
-    size_t cap = 0;
+    struct buf in = {0};
     int64_t number = 0;
-    ssize_t n;
-    int r = 0;
-    while (r == 0 && (n = getline(&line, &cap, stdin)) >= 0) {
-        struct str text = str_trim(str_make(line, (size_t)n));
-        number++;
-        if (text.len)
-            r = fn(arg, text, number, err);
+    int rc = 0;
+    for (ssize_t n = 1; n > 0 && rc == 0;) {
+        need_ok(buf_reserve(&in, READ_BYTES));
+        n = read(STDIN_FILENO, in.data + in.len, READ_BYTES);
+        if (n < 0) {
+            rc = err_sys(err, errno, "cannot read standard input");
+            break;
+        }
+        in.len += (size_t)n;
+        if (n > 0 && memchr(in.data + in.len - n, '\n', (size_t)n) == NULL)
+            continue;
+        struct str rest = buf_str(&in), line;
+        while (rc == 0 && rest.len && (n == 0 || memchr(rest.ptr, '\n', rest.len)) && str_split(&rest, '\n', &line)) {
+            number++;
+            rc = str_blank(line) ? 0 : take(arg, str_trim(line), number, err);
+        }
+        if (flush && flush(arg, err)) /* also the lines in front of an invalid one; an error in them comes first */
+            rc = -1;
         arena_reset(arena);
+        if (rest.len)
+            memmove(in.data, rest.ptr, rest.len);
+        in.len = rest.len;
     }
-    if (r == 0 && ferror(stdin))
-        r = err_sys(err, errno, "cannot read standard input");
-    free(line);
-    return r;
+    buf_free(&in);
+    return rc;
 }

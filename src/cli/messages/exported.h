@@ -21,9 +21,10 @@ int exported_check_target(const char *topic, struct err *err);
 /* Returns whether the line has all members that these commands write, so that it is not an application's own JSON. */
 bool exported_is_message(struct str line);
 
-/* Calls fn for each non-blank line of standard input, until it returns a value other than 0. Clears the arena after
- * each call. */
-int exported_lines(struct arena *arena, int (*fn)(void *arg, struct str line, int64_t number, struct err *err),
-                   void *arg, struct err *err);
+typedef int exported_line_fn(void *arg, struct str line, int64_t number, struct err *err);
+typedef int exported_flush_fn(void *arg, struct err *err);
+/* Calls `take` for each non-blank line of standard input, and `flush`, unless it is NULL, before it reads more. Lines and the
+ * arena are valid until then. Stops at the first error. */
+int exported_lines(struct arena *arena, exported_line_fn *take, exported_flush_fn *flush, void *arg, struct err *err);
 
 #endif

@@ -58,6 +58,8 @@ static size_t queue_for(const struct resender *r, const struct resent *one)
 {
     struct str lite = msg_property(one->m.properties, STR_LIT(MSG_PROP_LITE_TOPIC));
     const struct rmq_draft keyed = {.set[RMQ_ORDER] = msg_property(one->m.properties, STR_LIT(MSG_PROP_SHARDING_KEY))};
+    if (r->ignores_keys)
+        return one->lane % r->queue_count;
     if (lite.len)
         return (size_t)java_consistent_hash(java_hash(lite), (int32_t)r->queue_count);
     return (size_t)(rmq_draft_queue(&keyed, r->queues, r->queue_count, one->lane) - r->queues);

@@ -1,5 +1,5 @@
 /*
- * Sends stored messages again, as new ones: for "crocket replay" and "crocket send --json". Body, tag, keys, user
+ * Sends stored messages again, as new ones: for "crocket replay", "send --json" and "store import". Body, tag, keys, user
  * properties and message id stay. Main thread only.
  */
 #ifndef CROCKET_CLI_MESSAGES_RESENDER_H
@@ -14,6 +14,7 @@ struct resender {
     struct sender *sender;       /* topic, client and counts; its queues must have been found with by_key */
     int64_t patience_ms;         /* how long a request is repeated */
     volatile sig_atomic_t *stop; /* no request is repeated once this is set; may be NULL */
+    bool ignores_keys;           /* the lane alone chooses a message's queue */
     uint64_t duplicates;         /* messages that may be stored twice */
     /* private */
     struct rmq_queue *queues;

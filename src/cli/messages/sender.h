@@ -20,7 +20,7 @@ struct sender {
     struct rmq_queue *queues;
     size_t queue_count, next;
     int64_t route_ms;      /* when the queues were found */
-    struct map stamps;     /* what each broker adds to a single message, by its address: NUL-terminated texts */
+    struct map stamps;     /* what each broker adds to a single message, by address and topic: NUL-terminated texts */
     uint64_t sent, unsafe; /* unsafe: stored with fewer guarantees than configured, for example not on a slave */
     char status[32];       /* status of the last message that was stored with fewer guarantees */
 };
@@ -35,7 +35,7 @@ int sender_send(struct sender *s, const struct str *texts, size_t n, struct err 
 
 int sender_send_to(struct sender *s, const struct rmq_queue *q, const struct msg_batch_entry *m, int32_t sys_flag,
                    struct err *err);
-/* Returns whether the broker has stored a single message. That shows whether the topic takes such messages, which
+/* Returns whether the broker has stored a single message of the topic. That shows whether the topic takes such messages, which
  * RocketMQ's brokers do not check in a batch, and what the broker adds to them. */
 bool sender_may_batch(const struct sender *s, const struct rmq_queue *q);
 int sender_send_batch(struct sender *s, const struct rmq_queue *q, const struct msg_batch_entry *all, size_t n,

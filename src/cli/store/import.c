@@ -21,7 +21,7 @@ struct import {
     struct store_conf conf;
     struct store *store;
     struct topic_manager *topics;
-    struct arena arena; /* memory for one line */
+    struct arena arena; /* memory for the lines of one read */
     struct buf properties;
     struct str topic; /* null: that of each message */
     int64_t stored, left_out;
@@ -137,7 +137,7 @@ int store_tool_import(const struct args *a, const char *dir)
         return cmd_failf("import reads standard input: crocket store import %s < FILE", dir);
     int r = open_store(&im, a, dir, &err);
     if (r == 0)
-        r = exported_lines(&im.arena, import_line, &im, &err);
+        r = exported_lines(&im.arena, import_line, NULL, &im, &err);
     if (im.store && topic_persist(im.topics, &other) < 0 && r == 0) {
         err = other;
         r = -1;

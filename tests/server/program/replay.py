@@ -144,6 +144,28 @@ def every_kind_of_message_arrives_at_once_and_unchanged():
         assert not [name for m in read(topic) for name in m["properties"] if name.startswith(("TIMER", "DELAY", "TRAN", "REAL"))]
 
 
+def an_import_keeps_the_order_of_each_queue_and_names_where_it_ended():
+    create("odd", "even", "sample")
+    crocket("send sample -m 0")
+    [sample] = read("sample")
+
+    def line(number, topic=None):
+        place = dict(topic=topic or ("odd" if number % 2 else "even"), queueId=number % 3)
+        return json.dumps(sample | place | dict(body=str(number), properties={"__SHARDINGKEY": f"key{number}"}))
+
+    def do_import(lines, code):
+        return crocket(f"store import --namesrvAddr {NAMES}", code, input="\n".join(lines))
+
+    assert "3000 messages imported" in do_import(map(line, range(3000)), 0).stdout
+    for topic, first in ("even", 0), ("odd", 1):
+        assert sorted(queues(topic).values()) == [list(range(start, 3000, 6)) for start in range(first, 6, 2)]
+
+    assert "line 3" in do_import([line(3000), line(3001), "{", line(3002)], 1).stderr
+    refused = do_import([line(3004), line(0, "a" * 200), line(3006)], 1)
+    assert "line 2" in refused.stderr
+    assert {3000, 3004} <= set(numbers("even")) and 3002 not in numbers("even")
+
+
 def other_lines_stay_bodies_with_json():
     create("texts", "copies", at=f"-b {A}", options="-r 1 -w 1")
     own = '{"topic":"x","body":"y","properties":{}}'
@@ -372,6 +394,7 @@ for case in (
     a_range_of_time_keeps_each_queue_in_order,
     filters_are_combined,
     every_kind_of_message_arrives_at_once_and_unchanged,
+    an_import_keeps_the_order_of_each_queue_and_names_where_it_ended,
     other_lines_stay_bodies_with_json,
     a_batch_topic_gives_single_messages,
     queues_that_moved_keep_their_order,
