@@ -23,7 +23,8 @@ bool exposure_has_users(struct str config)
 enum exposure exposure_of(struct str config)
 {
     const struct str open_to = rmq_config_value(config, "openTo");
-    bool is_any = str_ieq(open_to, STR_LIT("any"));
+    bool is_any = str_ieq(open_to, STR_LIT("any")) || str_has_item(open_to, ',', STR_LIT("0.0.0.0/0")) ||
+                  str_has_item(open_to, ',', STR_LIT("::/0"));
     if (tls_host_is_loopback(rmq_config_value(config, "bindAddress")))
         return EXPOSURE_LOCAL;
     if (open_to.len && !is_any)

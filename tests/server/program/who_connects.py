@@ -30,6 +30,9 @@ exits(0, "^Who can connect: only the servers' own machine.$", "doctor", 60)
 start("--open-to 198.51.100.0/24")
 assert "anybody" not in exits(0, "^Who can connect: the servers' machines and 198.51.100.0/24, without a login.$", DOCTOR, 60)
 
+start("--open-to 0.0.0.0/0")
+exits(0, ANY + "10911", DOCTOR, 60)
+
 start("--open-to any", metricsExporterType="PROM")
 assert "Who can connect: every address, without a login." in exits(0, ANY + "10911", DOCTOR, 60)
 assert '"open-to-any"' in crocket(f"{DOCTOR} --json", check=False).stdout
