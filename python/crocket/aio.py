@@ -13,6 +13,7 @@ import contextvars
 import inspect
 import threading
 import time
+from concurrent.futures import Future
 from contextlib import suppress
 from functools import partial, wraps
 from typing import TYPE_CHECKING, Any, Callable, TypeVar, cast, overload
@@ -346,8 +347,7 @@ class Consumer(Client):
             room.release()
             error = None if task.cancelled() else task.exception()
             outcome = CANCELLED if task.cancelled() else Result(LATER, reason=error) if error else task.result()
-            with suppress(Error):  # it was closed meanwhile: the message comes again
-                self._sync._consumer.call(lib.crocket_consumed, delivery.handle, delivery.end(message, outcome))
+            self._sync._end_later(delivery, message, outcome)
 
         def take(delivery: HandlerDelivery, message: Message) -> int:
             # Those that wait stay with the library, which gives them to another member if their queue moves.
@@ -518,7 +518,11 @@ class _Iterator:
 async def _handle(consumer: crocket.Consumer, handler: Callable[[Message], Any], message: Message) -> Result | None:
     try:
         result = handler(message)
-        return consumer._outcome(await result if inspect.isawaitable(result) else result)
+        if inspect.isawaitable(result):
+            result = await result
+        while result is not None and (isinstance(result, Future) or asyncio.isfuture(result)):
+            result = await asyncio.wrap_future(result)
+        return consumer._outcome(result)
     except Exception as error:
         log.exception(NOT_CONSUMED)
         return Result(LATER, reason=error)

@@ -16,7 +16,7 @@ from contextlib import ExitStack, suppress
 from numbers import Number
 from typing import TYPE_CHECKING, Any, Callable, Union, overload
 
-from crocket import callbacks, logs
+from crocket import callbacks, logs, uncollected
 from crocket.library import WHY_SLOW, Cause, Error, Handle, c_text, expect, lib, real_number, version, whole_number
 from crocket.message import Queue, queue_handle, queue_of
 
@@ -37,8 +37,9 @@ def _close_all() -> None:
     """No callback may come when Python has ended."""
     with ExitStack() as stack:  # after a KeyboardInterrupt in one close(), the others still wait for their messages
         stack.callback(logs.disconnect)
+        stack.callback(uncollected.at_exit)
         for client in list(_open):
-            stack.callback(client.close)
+            stack.callback(client._close_unattended)
 
 
 def _renew_all_locks() -> None:
@@ -140,7 +141,11 @@ class Client:
 
     def __del__(self) -> None:
         if hasattr(self, "_numbers"):
-            self.close()
+            self._close_unattended()
+
+    def _close_unattended(self) -> None:
+        """Close it for a program that has not done so, and cannot catch what this raises."""
+        self.close()
 
     def stats(self) -> dict[str, Any]:
         """Tell what it has done so far."""

@@ -12,6 +12,7 @@ import ctypes
 import inspect
 import itertools
 from collections.abc import AsyncGenerator, Generator
+from concurrent.futures import Future
 from contextlib import suppress
 from functools import partial
 from typing import Any
@@ -24,6 +25,7 @@ CONSUMED, LATER, PENDING, NOT_HANDLED = range(4)
 UNKNOWN, COMMIT, ROLLBACK = range(3)
 NOT_CONSUMED = "a message could not be consumed, and comes again later"
 NOT_CHECKED = "it is not known how a transaction ended: the broker will ask again"
+_UNFINISHED = (Generator, AsyncGenerator, Future)
 
 # ---- functions of the application ----
 
@@ -49,7 +51,7 @@ def discard(result: object) -> None:
 
 def _expect_finished(what: str, result: object) -> None:
     """Catch what expect_function cannot see, such as a lambda or a decorator around a coroutine function."""
-    if result is not None and (inspect.isawaitable(result) or isinstance(result, (Generator, AsyncGenerator))):
+    if result is not None and (inspect.isawaitable(result) or isinstance(result, _UNFINISHED)):
         discard(result)
         raise TypeError(f"{what} has returned a {type(result).__name__} object, so its work has not been done")
 

@@ -5,6 +5,7 @@ import queue
 import subprocess
 import sys
 from concurrent.futures import ThreadPoolExecutor
+from contextlib import suppress
 
 import crocket.produced
 import crocket.producer
@@ -90,6 +91,46 @@ def test_no_failed_message_is_dropped_when_too_many_wait(producer, monkeypatch):
     assert sorted(int(message.body) for error in errors for message in error.messages) == list(range(1000))
 
 
+def fail_a_key(producer, count):
+    """Returns the first error of produce() after a message of the key has failed."""
+    producer.produce("t", "bad", sharding_key="k", properties=TOO_LARGE)
+    with pytest.raises(SendError) as raised:
+        for number in range(count):
+            producer.produce("t", str(number), sharding_key="k")
+    return raised.value
+
+
+def test_a_key_goes_on_in_order_after_produce_has_raised(producer, monkeypatch):
+    monkeypatch.setattr(crocket.produced, "KEPT_FAILURES", 50)
+    bodies = [message.body for message in fail_a_key(producer, 2000).messages[1:]]
+    assert bodies == [b"%d" % number for number in range(len(bodies))]
+    for body in bodies:
+        producer.produce("t", body, sharding_key="k")
+    producer.flush()
+    assert [message.body for message in stored(len(bodies))] == bodies
+
+
+def test_with_the_setting_only_a_flush_lets_it_go_on(crocket_server, monkeypatch):
+    monkeypatch.setattr(crocket.produced, "KEPT_FAILURES", 5)
+    with Producer(stopUntilFlush=True, backPressureForAsyncSendNum=1) as producer:
+        fail_a_key(producer, 100)
+        assert "must not pass" in str(producer.submit(Message("t", "behind", sharding_key="k")).exception())
+        with suppress(SendError):
+            producer.flush()
+        assert producer.send(Message("t", "next", sharding_key="k")).offset == 0
+
+
+@pytest.mark.parametrize("body, properties", [("x" * 30000, None), ("x", {"note": "x" * 30000})], ids=["body", "properties"])
+def test_the_bytes_of_failures_are_limited(crocket_server, monkeypatch, body, properties):
+    monkeypatch.setattr(crocket.produced, "KEPT_BYTES", 300000)
+    with Producer(backPressureForAsyncSendNum=1) as producer:
+        producer.produce("t", "bad", sharding_key="k", properties=TOO_LARGE)
+        with pytest.raises(SendError) as raised:
+            for calls in range(1, 20):
+                producer.produce("t", body, sharding_key="k", properties=properties)
+        assert calls >= 9 and len(raised.value.messages) == 1 + calls
+
+
 @pytest.mark.parametrize("status", [status for status in Status if status != Status.SEND_OK])
 def test_only_send_ok_is_a_success(producer, monkeypatch, status):
     monkeypatch.setattr(crocket.producer, "fast", None)  # the extension reads the status by itself
@@ -106,9 +147,37 @@ def test_close_raises_failures(producer):
         producer.close()
 
 
-def test_a_program_that_never_closes_is_told_at_its_end(crocket_server):
-    program = "import crocket\np = crocket.Producer()\np.produce('t', 'bad', properties={'note': 'x' * 40000})"
-    assert "SendError" in subprocess.run([sys.executable, "-c", program], capture_output=True, text=True, check=False).stderr
+BEGINNING = """
+import atexit, contextlib, os, sys, time
+late = []
+atexit.register(lambda: [work() for work in late] + [print("the last handler")])
+import crocket
+bad = dict(topic="t", body="bad", properties={"note": "x" * 40000})
+p = crocket.Producer()
+"""
+ENDS = {
+    "never closed": (1, "p.produce(**bad)"),
+    "dropped": (1, "p.produce(**bad); del p"),
+    "closed by a callback": (1, "p.produce('t', 'x', on_result=lambda _: (p.produce(**bad), p.close())); time.sleep(1)"),
+    "in a later exit handler": (1, "late.append(lambda: crocket.Producer().produce(**bad))"),
+    "unread future": (1, "p.submit(crocket.Message(**bad)); p.close()"),
+    "stored": (0, "p.produce('t', 'good')"),
+    "flushed": (0, "p.produce(**bad)\nwith contextlib.suppress(crocket.SendError): p.flush()"),
+    "callback": (0, "p.produce(**bad, on_result=bool)"),
+    "one future read": (0, "[p.submit(crocket.Message(**bad)) for _ in range(3)][0].exception()"),
+    "failures of the parent": (
+        0,
+        "p.produce(**bad)\nwhile not p._thread.produced.own_failure: time.sleep(0.01)\n"
+        "if os.fork(): os._exit(os.waitstatus_to_exitcode(os.wait()[1]))",
+    ),
+}
+
+
+def test_the_exit_code_tells_of_failures_that_nobody_has_collected(crocket_server):
+    for name, (code, program) in ENDS.items():
+        ended = subprocess.run([sys.executable, "-c", BEGINNING + program], capture_output=True, text=True, check=False)
+        assert (ended.returncode, ended.stdout) == (code, "the last handler\n"), (name, ended.stderr)
+        assert ("the exit code is 1" in ended.stderr) == bool(code), name
 
 
 def test_a_callback_gets_the_failure_instead(producer):

@@ -79,6 +79,19 @@ def test_a_function_whose_code_would_not_run_is_refused(function, monkeypatch):
             aio.Producer(check=function)
 
 
+def in_a_thread(work):
+    """Returns the future of work that ends after its handler."""
+    pool = concurrent.futures.ThreadPoolExecutor(1)
+    pool.submit(time.sleep, 0.1)
+    return pool.submit(work)
+
+
+def cancelled_future(_):
+    future = concurrent.futures.Future()
+    future.cancel()
+    return future
+
+
 def results(consumer):
     """For each body: what the handler does at the first attempt, and whether the message has to come again."""
 
@@ -96,6 +109,12 @@ def results(consumer):
         b"generator": (generator_function, True),
         b"async generator": (async_generator_function, True),
         b"retry": (retry, True),
+        b"future": (lambda _: in_a_thread(list), False),
+        b"future of false": (lambda _: in_a_thread(bool), True),
+        b"future raises": (lambda _: in_a_thread(lambda: 1 / 0), True),
+        b"future retries": (lambda message: in_a_thread(lambda: retry(message)), True),
+        b"future of a future": (lambda _: in_a_thread(lambda: in_a_thread(bool)), True),
+        b"future cancelled": (cancelled_future, True),
     }
 
 
@@ -144,6 +163,22 @@ def test_results_of_asynchronous_handlers(crocket_server):
     run(main())
 
 
+def test_a_message_is_acknowledged_when_its_future_has_succeeded(topic):
+    futures = queue.Queue()
+
+    def handle(_):
+        futures.put(future := concurrent.futures.Future())
+        return future
+
+    with Consumer("g", "t", consumeThreadMax=1) as consumer:
+        consumer.consume(handle)
+        first, _unfinished, third = (futures.get(timeout=PATIENCE_S) for _ in "abc")
+        first.set_result(None)
+        third.set_result(None)
+    with Consumer("g") as consumer:
+        assert consumer.committed(topic) == 1
+
+
 def test_a_handler_gives_up(topic):
     def handle(message):
         if message.body == b"a":
@@ -180,6 +215,7 @@ def leave_open(*bodies):
 def test_results_of_checks(crocket_server):
     """What is not known is asked again, and then rolled back."""
     first = {b"coroutine": coroutine_function, b"generator": generator_function, b"no truth": lambda _: NoTruth(), b"raises": lambda _: 1 / 0}
+    first[b"future"] = lambda _: in_a_thread(bool)
     asked_again = queue.Queue()
 
     def check(message):
