@@ -249,11 +249,15 @@ CROCKET_API bool crocket_try_send(crocket_producer *producer, crocket_message *m
                                   crocket_done_fn *failed, void *arg);
 /* Sends a message without waiting for an answer, so it may be lost. */
 CROCKET_API bool crocket_send_oneway(crocket_producer *producer, crocket_message *message, const crocket_error **err);
-/* Waits until all messages of the producer are sent. Returns false if that takes longer than timeout_ms. */
+/* Waits for the sends that began before this call, and for their callbacks; not for those that other threads or
+ * callbacks begin meanwhile. Returns false if that takes longer than timeout_ms. */
 CROCKET_API bool crocket_flush(crocket_producer *producer, int64_t timeout_ms, const crocket_error **err);
+/* Returns whether this thread is in the callback of a send or in a transaction check. These run one after the other,
+ * so it must not wait for the callback of another send. */
+CROCKET_API bool crocket_in_callback(void);
 /* With stopUntilFlush, a failed send stops its sharding key or queue. crocket_message_stop returns the number of the
  * stop that a send has caused or run into, or 0. crocket_end_stop ends that one, if it still lasts; crocket_flush ends
- * all. */
+ * those that were caused by the sends for which it has waited. */
 CROCKET_API int64_t crocket_message_stop(const crocket_message *message);
 CROCKET_API void crocket_end_stop(crocket_producer *producer, int64_t stop);
 

@@ -207,11 +207,11 @@ class Producer(Client):
         await self._use_loop().run(Batch(messages))
 
     async def flush(self, timeout: float = 60) -> None:
-        """Wait until nothing is in flight."""
+        """Wait for the sends that began before this call."""
         timeout = milliseconds(timeout) / 1000
         end = time.monotonic() + timeout
         with suppress(asyncio.TimeoutError):  # the library is still full then, and says so below
-            await asyncio.wait_for(self._use_loop().all_begun(), timeout)
+            await asyncio.wait_for(self._use_loop().earlier_begun(), timeout)
         await asyncio.to_thread(self._sync.flush, end - time.monotonic())
 
     async def reply(self, request: Message, body: bytes | str) -> None:

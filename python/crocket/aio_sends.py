@@ -37,6 +37,8 @@ class Sends:
         self._ended: deque[tuple[_Entry, Message | None, Error | None]] = deque()  # filled by the library's thread
         self._is_woken = False
         self._timer: asyncio.TimerHandle | None = None
+        self._passed = 0  # entries that have left the line
+        self._flushes: deque[tuple[int, asyncio.Future[None]]] = deque()  # each with the count that it waits for
         self._idle = asyncio.Event()
         self._idle.set()
 
@@ -61,6 +63,13 @@ class Sends:
         """Wait until the library has all sends."""
         await self._idle.wait()
 
+    async def earlier_begun(self) -> None:
+        """Wait until the library has the sends that wait now."""
+        if self._waiting:
+            future = self._loop.create_future()
+            self._flushes.append((self._passed + len(self._waiting), future))
+            await future
+
     def _begin_waiting(self) -> None:
         while self._waiting:
             entry = self._waiting[0]
@@ -72,6 +81,11 @@ class Sends:
                     self._timer = self._loop.call_later(AGAIN_S, self._try_again)
                 return
             self._waiting.popleft()
+            self._passed += 1
+            while self._flushes and self._flushes[0][0] <= self._passed:
+                _, future = self._flushes.popleft()
+                if not future.cancelled():
+                    future.set_result(None)
         self._idle.set()
 
     def _try_again(self) -> None:

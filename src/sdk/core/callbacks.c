@@ -54,6 +54,15 @@ struct core_callback *core_next_callback(struct core *core, bool (*suits)(struct
     return cb;
 }
 
+bool core_is_calling_back(struct core *core)
+{
+    struct callbacks *c = &core->callbacks;
+    pthread_mutex_lock(&c->lock);
+    bool has_work = c->calling || (c->sleeping && c->first);
+    pthread_mutex_unlock(&c->lock);
+    return has_work;
+}
+
 static void run_all(void *arg)
 {
     struct callbacks *c = arg;
@@ -69,9 +78,11 @@ static void run_all(void *arg)
             c->sleeping = false;
             continue;
         }
+        c->calling = true;
         pthread_mutex_unlock(&c->lock);
         run_callback(cb);
         pthread_mutex_lock(&c->lock);
+        c->calling = false;
     }
     pthread_mutex_unlock(&c->lock);
 }

@@ -22,7 +22,7 @@ struct callbacks {
     pthread_mutex_t lock; /* guards the members below */
     pthread_cond_t wake;
     struct core_callback *first, **end;
-    bool sleeping, stopping;
+    bool sleeping, calling, stopping;
     struct thread thread;
 };
 

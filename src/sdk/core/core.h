@@ -87,6 +87,8 @@ struct core_callback *core_next_callback(struct core *c, bool (*suits)(struct co
                                          void *arg);
 /* Returns whether this thread runs a callback, of any core: it must not wait for other callbacks then. */
 bool core_in_callback(void);
+/* Returns whether the callback thread has work. Threads: any. */
+bool core_is_calling_back(struct core *c);
 
 /* ---- members of groups; on the event loop ---- */
 

@@ -91,23 +91,48 @@ static struct submissions *pack_of(struct core_callback *cb)
     return cb->fn == report ? LIST_ENTRY(cb, struct submissions, callback) : NULL;
 }
 
-/* What is reported together. */
+/*
+ * What is reported together. Its callbacks may send as many again, and cannot wait for room, so the messages leave the
+ * gate before them. Only one of the oldest generation stays, which keeps crocket_flush waiting for the callbacks.
+ */
 struct reported {
     crocket_producer *p;
     int64_t messages, bytes;
+    uint32_t oldest;
+    uint32_t generation; /* of the messages that are about to leave */
+    int64_t leaving;
 };
+
+static void count_message(struct reported *r, uint32_t generation, int64_t bytes)
+{
+    r->bytes += bytes;
+    if (r->messages++ == 0) {
+        r->oldest = r->generation = generation;
+        return;
+    }
+    if (generation_is_before(generation, r->oldest)) {
+        uint32_t younger = r->oldest;
+        r->oldest = generation;
+        generation = younger;
+    }
+    if (r->leaving && generation != r->generation) {
+        gate_leave_some(&r->p->gate, r->generation, r->leaving, 0);
+        r->leaving = 0;
+    }
+    r->generation = generation;
+    r->leaving++;
+}
 
 static void count_in(struct reported *r, struct core_callback *cb)
 {
     const struct submissions *all = pack_of(cb);
     if (all == NULL) {
-        r->messages++;
-        r->bytes += (int64_t)send_of_callback(cb)->m->size;
+        const struct send *s = send_of_callback(cb);
+        count_message(r, s->generation, (int64_t)s->m->size);
         return;
     }
-    r->messages += (int64_t)all->count;
     for (size_t i = 0; i < all->count; i++)
-        r->bytes += all->items[i].size;
+        count_message(r, all->items[i].generation, all->items[i].size);
 }
 
 /* Returns whether the callback has successes for a crocket_stored_fn of the same producer, and there is room for them. */
@@ -134,10 +159,9 @@ static void report_from(crocket_producer *p, struct core_callback *first)
         count_in(&r, cb);
         cb->next = gathers ? core_next_callback(p->part.core, joins, &r) : NULL;
     }
-    /* The callbacks may send as many again, and cannot wait for room. One message keeps crocket_flush waiting. */
     int64_t last_bytes = r.messages == 1 ? r.bytes : 0;
     if (r.messages > 1)
-        gate_leave_some(&p->gate, r.messages - 1, r.bytes);
+        gate_leave_some(&p->gate, r.generation, r.leaving, r.bytes);
     for (struct core_callback *cb = first, *next; cb; cb = next) {
         next = cb->next;
         if (pack_of(cb))
@@ -146,7 +170,7 @@ static void report_from(crocket_producer *p, struct core_callback *first)
             tell_send(&successes, send_of_callback(cb));
     }
     tell_successes(&successes);
-    producer_let_go(p, last_bytes); /* only now: a callback may have freed the producer */
+    producer_let_go(p, r.oldest, last_bytes); /* only now: a callback may have freed the producer */
 }
 
 static void report(struct core_callback *cb)

@@ -24,6 +24,7 @@ struct awaited_reply {
     struct route_wait route;
     struct net_timer timer;
     int64_t until_ms;
+    uint32_t generation; /* in the producer's gate */
     char id[33];
     int users; /* parts that have not ended: sending, and waiting for the reply; used on the event loop only */
     crocket_message *reply;
@@ -39,10 +40,11 @@ static void tell(struct core_callback *cb)
 {
     struct awaited_reply *r = LIST_ENTRY(cb, struct awaited_reply, callback);
     crocket_producer *p = r->p;
+    uint32_t generation = r->generation;
     r->done(r->arg, r->reply, r->reply ? NULL : &r->why);
     crocket_message_free(r->reply);
     free(r);
-    producer_let_go(p, 0);
+    producer_let_go(p, generation, 0);
 }
 
 /* Ends one part of the request: sending, or waiting for the reply. Reports the result when both have ended. */
@@ -147,14 +149,15 @@ crocket_message *crocket_request(crocket_producer *p, crocket_message *m, int64_
         return NULL;
     sem_init(&done, 0, 0);
     r->waiter = &done;
-    gate_enter(&p->gate, p->part.core, 0, -1);
+    gate_enter(&p->gate, p->part.core, 0, -1, &r->generation);
     core_visit(p->part.core, begin_request, r);
     core_wait(p->part.core, &done);
     sem_destroy(&done);
     crocket_message *reply = r->reply;
     error_give(err, reply ? NULL : &r->why);
+    uint32_t generation = r->generation;
     free(r);
-    producer_let_go(p, 0);
+    producer_let_go(p, generation, 0);
     return reply;
 }
 
@@ -166,7 +169,7 @@ bool crocket_request_async(crocket_producer *p, crocket_message *m, int64_t time
         return false;
     r->done = done;
     r->arg = arg;
-    gate_enter(&p->gate, p->part.core, 0, -1);
+    gate_enter(&p->gate, p->part.core, 0, -1, &r->generation);
     core_visit(p->part.core, begin_request, r);
     return error_give(err, NULL);
 }

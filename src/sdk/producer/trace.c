@@ -21,8 +21,9 @@ struct trace {
 static void sent(struct send *s)
 {
     crocket_producer *p = s->p;
+    uint32_t generation = s->generation;
     send_free(s);
-    producer_let_go(p, 0);
+    producer_let_go(p, generation, 0);
 }
 
 void trace_flush(struct trace *t)
@@ -45,7 +46,7 @@ void trace_flush(struct trace *t)
         return;
     s->is_trace = true;
     s->done = sent;
-    gate_enter(&p->gate, p->part.core, 0, -1);
+    gate_enter(&p->gate, p->part.core, 0, -1, &s->generation);
     send_begin(s);
 }
 

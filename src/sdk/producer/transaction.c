@@ -230,6 +230,7 @@ struct transaction_check {
     crocket_check_fn *check;
     void *arg;
     crocket_message *m;
+    uint32_t generation; /* in the producer's gate */
 };
 
 static void run_check(struct core_callback *cb)
@@ -240,17 +241,18 @@ static void run_check(struct core_callback *cb)
     if (how != CROCKET_UNKNOWN)
         core_visit(p->part.core, answer_check, &(struct check_answer){p, k->m, how});
     crocket_message_free(k->m);
+    uint32_t generation = k->generation;
     free(k);
-    producer_let_go(p, 0);
+    producer_let_go(p, generation, 0);
 }
 
 /* Returns a producer of the group that can answer a transaction check, and keeps it from being freed until
  * producer_let_go. Returns NULL if there is none. */
-static crocket_producer *find_checker(struct core *c, struct str group)
+static crocket_producer *find_checker(struct core *c, struct str group, uint32_t *generation)
 {
     for (struct core_member *m = NULL; (m = core_find_member(c, group, false, m));) {
         crocket_producer *p = LIST_ENTRY(m, crocket_producer, member);
-        if (p->check && gate_join(&p->gate))
+        if (p->check && gate_join(&p->gate, generation))
             return p;
     }
     return NULL;
@@ -280,13 +282,16 @@ void transaction_asked(const struct core_asked *a)
         return;
     struct transaction_check *k = calloc(1, sizeof *k);
     crocket_message *m = k ? message_received(&v.m, header.bname, NULL) : NULL;
-    crocket_producer *p = m ? find_checker(a->core, msg_property(v.m.properties, STR_LIT(MSG_PROP_PGROUP))) : NULL;
+    const struct str group = msg_property(v.m.properties, STR_LIT(MSG_PROP_PGROUP));
+    uint32_t generation = 0;
+    crocket_producer *p = m ? find_checker(a->core, group, &generation) : NULL;
     if (p == NULL) {
         crocket_message_free(m);
         free(k);
         return;
     }
     *k = (struct transaction_check){.callback.fn = run_check, .p = p, .check = p->check, .arg = p->check_arg, .m = m};
+    k->generation = generation;
     m->asked_by = a->server;
     m->queue_offset = header.tran_state_table_offset; /* the answer repeats both offsets */
     m->physical_offset = header.commit_log_offset;

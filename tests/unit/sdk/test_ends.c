@@ -117,7 +117,8 @@ struct small_send {
 static void *enter(void *arg)
 {
     const struct small_send *s = arg;
-    return gate_enter(s->gate, producer->part.core, 10, PATIENCE_MS) ? arg : NULL;
+    uint32_t generation;
+    return gate_enter(s->gate, producer->part.core, 10, PATIENCE_MS, &generation) ? arg : NULL;
 }
 
 static int waiting(struct gate *g)
@@ -136,21 +137,125 @@ static void a_large_message_makes_room_for_several_small_ones(void **state)
     struct small_send sends[SMALL];
     struct gate g;
     void *entered;
+    uint32_t generation;
     begin(b.address);
     make_producer();
     gate_init(&g, 10, 100);
-    assert_int_equal(gate_enter(&g, producer->part.core, 100, 0), 1);
+    assert_int_equal(gate_enter(&g, producer->part.core, 100, 0, &generation), 1);
     for (int i = 0; i < SMALL; i++) {
         sends[i].gate = &g;
         assert_int_equal(pthread_create(&sends[i].thread, NULL, enter, &sends[i]), 0);
     }
     AWAIT(waiting(&g) == SMALL);
-    gate_leave(&g, 100);
+    gate_leave(&g, generation, 100);
     for (int i = 0; i < SMALL; i++) {
         assert_int_equal(pthread_join(sends[i].thread, &entered), 0);
         assert_non_null(entered);
     }
     gate_free(&g);
+}
+
+/* ---- flushes and slow callbacks ---- */
+
+static atomic_int results, failures;
+static atomic_bool has_flushed;
+
+static void send_to_a(crocket_done_fn *tell)
+{
+    crocket_message *m = crocket_message_new("T", "hello", 5);
+    crocket_message_set_queue(m, crocket_queue_of("T", "a", 0));
+    failures += !crocket_send_async(producer, m, tell, NULL, NULL);
+    crocket_message_free(m);
+}
+
+static void send_the_next(void *arg, crocket_message *m, const crocket_error *e)
+{
+    if (!has_flushed)
+        send_to_a(send_the_next);
+    results++;
+}
+
+static void a_flush_waits_only_for_earlier_sends(void **state)
+{
+    stores(at_a);
+    at_a[0].delay_ms = 5;
+    begin(b.address);
+    make_producer();
+    results = failures = 0;
+    has_flushed = false;
+    send_to_a(send_the_next);
+    bool ok = crocket_flush(producer, PATIENCE_MS, &err);
+    int told = results;
+    has_flushed = true;
+    assert_true(ok);
+    assert_true(told >= 1);
+}
+
+static void count_stored(void *const *args, size_t count)
+{
+    for (size_t i = 0; i < count; i++)
+        atomic_fetch_add((atomic_int *)args[i], 1);
+}
+
+/* Returns NULL if each flush has waited for the results of its own thread. */
+static void *send_and_flush(void *stored)
+{
+    for (int sent = 0; sent < 600;) {
+        crocket_message *m = crocket_message_new("T", "hello", 5);
+        bool is_begun = crocket_try_send(producer, m, count_stored, NULL, stored);
+        crocket_message_free(m);
+        if (!is_begun)
+            return stored;
+        if (++sent % 20 == 0 &&
+            !(crocket_flush(producer, PATIENCE_MS, NULL) && atomic_load((atomic_int *)stored) == sent))
+            return stored;
+    }
+    return NULL;
+}
+
+/* The results of several generations are reported together. */
+static void threads_flush_side_by_side(void **state)
+{
+    enum { THREADS = 4 };
+    static atomic_int stored[THREADS];
+    pthread_t all[THREADS];
+    int wrong = 0;
+    stores(at_a);
+    stores(at_b);
+    begin(b.address);
+    crocket_set(client, "sendMsgTimeout", "60000", NULL);
+    crocket_set(client, "autoBatch", "false", NULL);
+    make_producer();
+    for (int i = 0; i < THREADS; i++)
+        assert_int_equal(pthread_create(&all[i], NULL, send_and_flush, &stored[i]), 0);
+    for (int i = 0; i < THREADS; i++) {
+        void *result;
+        pthread_join(all[i], &result);
+        wrong += result != NULL;
+    }
+    assert_int_equal(wrong, 0);
+}
+
+static void take_long(void *arg, crocket_message *m, const crocket_error *e)
+{
+    results += crocket_in_callback();
+    usleep(600000);
+}
+
+static void a_send_waits_for_a_slow_callback(void **state)
+{
+    stores(at_a);
+    begin(b.address);
+    crocket_set(client, "sendMsgTimeout", "200", NULL);
+    crocket_set(client, "backPressureForAsyncSendNum", "1", NULL);
+    make_producer();
+    results = failures = 0;
+    send_to_a(take_long);
+    AWAIT(results == 1);
+    assert_false(crocket_in_callback());
+    send_to_a(NULL);
+    assert_int_equal(results, 1);
+    assert_int_equal(failures, 0);
 }
 
 /* ---- one way ---- */
@@ -494,6 +599,9 @@ int main(void)
         TEST(the_longest_time_out_is_not_over_at_once),
         TEST(producers_begin_with_any_queue),
         TEST(a_large_message_makes_room_for_several_small_ones),
+        TEST(a_flush_waits_only_for_earlier_sends),
+        TEST(threads_flush_side_by_side),
+        TEST(a_send_waits_for_a_slow_callback),
         TEST(a_one_way_message_leaves_before_its_producer),
         TEST(a_one_way_message_waits_for_the_name_of_its_broker),
         TEST(one_way_messages_do_not_pile_up),

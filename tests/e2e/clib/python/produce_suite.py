@@ -189,6 +189,20 @@ def test_a_callback_gets_the_failure_instead(producer):
     producer.flush()
 
 
+def test_a_callback_cannot_wait_for_a_future(producer):
+    errors = queue.Queue()
+
+    def wait(_):
+        try:
+            producer.submit(Message("t", "audit")).result(PATIENCE_S / 2)
+        except Exception as error:
+            errors.put(error)
+
+    producer.produce("t", "first", on_result=wait)
+    assert "in a callback would never end" in str(errors.get(timeout=PATIENCE_S))
+    assert len(stored(2)) == 2
+
+
 def test_without_a_callback_a_key_stops_until_the_flush(producer):
     producer.produce("t", "bad", sharding_key="k", properties=TOO_LARGE)
     while producer.stats()["producers"][0]["failed"] == 0:

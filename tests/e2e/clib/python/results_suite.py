@@ -370,6 +370,25 @@ def test_nothing_of_a_gather_passes_a_failed_send(topic, first):
     run(main())
 
 
+def test_a_flush_does_not_wait_for_later_sends_that_have_no_room(topic):
+    async def main():
+        async def keep_sending():
+            while True:
+                await producer.send(Message("t", "other"))
+
+        async with aio.Producer(backPressureForAsyncSendNum=1) as producer:
+            others = [asyncio.create_task(keep_sending()) for _ in range(5)]
+            mine = Message("t", "mine")
+            others.append(asyncio.create_task(producer.send(mine)))
+            await asyncio.sleep(0)
+            await producer.flush(PATIENCE_S)
+            assert mine.offset >= 0
+            for task in others:
+                task.cancel()
+
+    run(main())
+
+
 def test_a_send_does_not_pass_a_batch(topic):
     async def main():
         async with aio.Producer() as producer:
