@@ -164,6 +164,7 @@ ENDS = {
     "stored": (0, "p.produce('t', 'good')"),
     "flushed": (0, "p.produce(**bad)\nwith contextlib.suppress(crocket.SendError): p.flush()"),
     "callback": (0, "p.produce(**bad, on_result=bool)"),
+    "future with a callback": (0, "p.submit(crocket.Message(**bad)).add_done_callback(bool)"),
     "one future read": (0, "[p.submit(crocket.Message(**bad)) for _ in range(3)][0].exception()"),
     "failures of the parent": (
         0,
