@@ -16,7 +16,7 @@ from contextlib import ExitStack, suppress
 from numbers import Number
 from typing import TYPE_CHECKING, Any, Callable, Union, overload
 
-from crocket import callbacks, logs, uncollected
+from crocket import callbacks, green, logs, uncollected
 from crocket.library import WHY_SLOW, Cause, Error, Handle, c_text, expect, lib, real_number, version, whole_number
 from crocket.message import Queue, queue_handle, queue_of
 
@@ -35,6 +35,8 @@ _open: weakref.WeakSet[Client] = weakref.WeakSet()
 @atexit.register
 def _close_all() -> None:
     """No callback may come when Python has ended."""
+    if green.hub:
+        green.hub.is_ending = True
     with ExitStack() as stack:  # after a KeyboardInterrupt in one close(), the others still wait for their messages
         stack.callback(logs.disconnect)
         stack.callback(uncollected.at_exit)
@@ -89,6 +91,7 @@ class Client:
         """Make one with settings of docs/client-settings.md. tls_enable stands for tls.enable, None for a default."""
         self._handles: list[Handle] = []
         self._numbers: list[int] = []
+        green.look()
         logs.connect()
         if WHY_SLOW:
             logs.log.info("crocket is several times slower without its extension, and %s", WHY_SLOW)
@@ -140,7 +143,12 @@ class Client:
         self.close()
 
     def __del__(self) -> None:
-        if hasattr(self, "_numbers"):
+        if not hasattr(self, "_numbers") or not self._handles:
+            return
+        if green.hub and not green.hub.is_ending:  # the collector also runs where none may switch
+            _open.add(self)
+            green.hub.spawn(self._close_unattended)
+        else:
             self._close_unattended()
 
     def _close_unattended(self) -> None:

@@ -128,10 +128,11 @@ def _asking(failure: int, text: str) -> Any:
 
 DONE = ctypes.CFUNCTYPE(None, ctypes.c_void_p, ctypes.c_void_p, ctypes.c_void_p)(partial(thread_state.run, _done))
 STORED = ctypes.CFUNCTYPE(None, ctypes.POINTER(ctypes.c_void_p), ctypes.c_size_t)(partial(thread_state.run, _stored))
-CONSUME, WITH_GIL = _asking(LATER, NOT_CONSUMED), None
+CONSUME = _asking(LATER, NOT_CONSUMED)
+FAST_CONSUME = WITH_GIL = None
 CHECK = _asking(UNKNOWN, NOT_CHECKED)
 if fast:
     fast.adopt(Context=contextvars.Context, keep_thread_state=thread_state.keep)
     fast.adopt(ask_handler=partial(_ask, LATER, NOT_CONSUMED), log_failure=_log_failure)
-    CONSUME, WITH_GIL = fast.handler_functions() or (CONSUME, None)
+    FAST_CONSUME, WITH_GIL = fast.handler_functions() or (None, None)
     atexit.register(fast.before_exit)

@@ -18,7 +18,7 @@ from pathlib import Path
 from types import SimpleNamespace
 from typing import Any, Callable
 
-from crocket import extension
+from crocket import extension, green
 
 FOLDER = Path(__file__).parent
 FLUSH_MS = 3_600_000  # of one wait in close(), which then waits again
@@ -165,7 +165,7 @@ class Handle:
             if self._is_freed or self._running or any(running.locked() for running in self._calls.copy()):
                 return
             self._is_freed = True
-        self._free(self._value)
+        green.run(self._free, self._value)
 
     def close(self) -> None:
         """Nobody can call functions with it any more."""
@@ -222,6 +222,8 @@ def _type(declaration: str) -> Any:
 
 def _raising(function: Callable[..., Any]) -> Callable[..., Any]:
     def call(*arguments: Any) -> Any:
+        if green.hub and green.hub.can_switch():  # an error belongs to the thread that has failed, so it is read there
+            return green.hub.wait_for(call, *arguments)
         error = ctypes.c_void_p()
         try:
             result = function(*arguments, ctypes.byref(error))

@@ -29,11 +29,13 @@ class _Pipe:
         self._thread.start()
 
     def _pass_on(self) -> None:
-        rest = b""
+        rest, pid = b"", os.getpid()
         with selectors.DefaultSelector() as waiting:  # a blocking read would stop all greenlets under gevent
             waiting.register(self._read, selectors.EVENT_READ)
             while True:
                 waiting.select()
+                if os.getpid() != pid:  # under gevent this is a greenlet, which lives on in a forked child
+                    return
                 *lines, rest = (rest + os.read(self._read, 65536)).split(b"\n")
                 for line in lines:
                     if not line:

@@ -5,6 +5,7 @@ from __future__ import annotations
 import ctypes
 import threading
 from contextlib import suppress
+from functools import cache
 from typing import TYPE_CHECKING, Any, Callable, Optional
 
 from crocket import uncollected
@@ -139,8 +140,18 @@ class Produced:
         self.failures.raise_for(self, [unsent], ends_stops=not self._stops_until_flush)
 
 
-class ForEachThread(threading.local):
+class ForEachThread:
     """Gives each thread its own Produced. Python runs the constructor again in each thread, with the same arguments."""
 
     def __init__(self, producer: Handle, failures: Failures, *, stops_until_flush: bool) -> None:
         self.produced = Produced(producer, failures, stops_until_flush=stops_until_flush)
+
+
+@cache
+def _with_base(local: type) -> type[ForEachThread]:
+    return type("ForEachThread", (ForEachThread, local), {})
+
+
+def for_each_thread(producer: Handle, failures: Failures, *, stops_until_flush: bool) -> ForEachThread:
+    """Make one as the threading.local of this moment, which gevent may have replaced since the import."""
+    return _with_base(threading.local)(producer, failures, stops_until_flush=stops_until_flush)

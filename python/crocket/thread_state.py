@@ -11,6 +11,7 @@ import ctypes
 from contextvars import Context
 from typing import Any, Callable
 
+from crocket import green
 from crocket.library import lib, quick
 
 _LOCKED = 0  # PyGILState_LOCKED: the thread had the GIL already
@@ -44,6 +45,8 @@ def keep() -> None:
 def run(callback: Callable[..., Any], *arguments: Any) -> Any:
     """Run a callback of the library. Context variables belong to a piece of work, so it begins without any."""
     keep()
+    if green.hub:
+        return green.hub.call_back(callback, *arguments)
     return Context().run(callback, *arguments)
 
 

@@ -137,6 +137,7 @@ part_clib_python() {
     clib_python_begin 'clib_python: messages as values, types and the log' clib_python_pytest "$clib_python_files/values_suite.py"
     clib_python_begin 'clib_python: only what has succeeded is consumed or committed' clib_python_pytest "$clib_python_files/results_suite.py"
     clib_python_begin 'clib_python: no failure of produce goes unnoticed' clib_python_pytest "$clib_python_files/produce_suite.py"
+    clib_python_begin 'clib_python: under gevent' clib_python_pytest "$clib_python_files/gevent_suite.py"
     clib_python_begin 'clib_python: transactions with slow work and several workers' clib_python_pytest "$clib_python_files/transactions_suite.py"
     clib_python_begin 'clib_python: only evidence acknowledges' clib_python_pytest "$clib_python_files/acknowledge_suite.py"
     clib_python_begin 'clib_python: create_topic undoes nothing, and mistaken tags are warned of' clib_python_pytest "$clib_python_files/topics_suite.py"

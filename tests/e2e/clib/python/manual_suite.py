@@ -80,7 +80,7 @@ def test_a_program(crocket_server, number):
     assert program.returncode in ((-15, 143) if code else (0,))
 
 
-@pytest.mark.parametrize("options", [[], ["--preload"]])
+@pytest.mark.parametrize("options", [[], ["--preload"], ["--preload", "--worker-class", "gevent"]])
 def test_gunicorn(crocket_server, tmp_path, options):
     write_files(tmp_path)
     assert subprocess.check_output([sys.executable, "orders.py"], cwd=tmp_path, timeout=PATIENCE_S).startswith(b"committed")
