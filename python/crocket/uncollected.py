@@ -1,4 +1,4 @@
-"""Failed sends of which the program has not learned. If any are left at its end, its exit code is 1."""
+"""Failures of produce() of which the program has not learned. If any are left at its end, its exit code is 1."""
 
 from __future__ import annotations
 

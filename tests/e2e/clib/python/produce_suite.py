@@ -160,12 +160,9 @@ ENDS = {
     "dropped": (1, "p.produce(**bad); del p"),
     "closed by a callback": (1, "p.produce('t', 'x', on_result=lambda _: (p.produce(**bad), p.close())); time.sleep(1)"),
     "in a later exit handler": (1, "late.append(lambda: crocket.Producer().produce(**bad))"),
-    "unread future": (1, "p.submit(crocket.Message(**bad)); p.close()"),
     "stored": (0, "p.produce('t', 'good')"),
     "flushed": (0, "p.produce(**bad)\nwith contextlib.suppress(crocket.SendError): p.flush()"),
     "callback": (0, "p.produce(**bad, on_result=bool)"),
-    "future with a callback": (0, "p.submit(crocket.Message(**bad)).add_done_callback(bool)"),
-    "one future read": (0, "[p.submit(crocket.Message(**bad)) for _ in range(3)][0].exception()"),
     "failures of the parent": (
         0,
         "p.produce(**bad)\nwhile not p._thread.produced.own_failure: time.sleep(0.01)\n"
