@@ -14,13 +14,14 @@ from crocket import Cause, Consumer, Message, Producer, SendError, Status
 
 PATIENCE_S = 60
 TOO_LARGE = {"note": "x" * 40000}  # the broker refuses such properties
+PATIENT = {"sendMsgTimeout": PATIENCE_S * 1000}  # a busy machine must not add failures of its own
 
 
 @pytest.fixture(params=["extension", "python"])
 def producer(request, crocket_server, monkeypatch):
     if request.param == "python":
         monkeypatch.setattr(crocket.producer, "fast", None)
-    with Producer(backPressureForAsyncSendNum=200) as producer:
+    with Producer(backPressureForAsyncSendNum=200, **PATIENT) as producer:
         producer.create_topic("t", 2)
         yield producer
 
@@ -112,7 +113,7 @@ def test_a_key_goes_on_in_order_after_produce_has_raised(producer, monkeypatch):
 
 def test_with_the_setting_only_a_flush_lets_it_go_on(crocket_server, monkeypatch):
     monkeypatch.setattr(crocket.produced, "KEPT_FAILURES", 5)
-    with Producer(stopUntilFlush=True, backPressureForAsyncSendNum=1) as producer:
+    with Producer(stopUntilFlush=True, backPressureForAsyncSendNum=1, **PATIENT) as producer:
         fail_a_key(producer, 100)
         assert "must not pass" in str(producer.submit(Message("t", "behind", sharding_key="k")).exception())
         with suppress(SendError):
@@ -123,7 +124,7 @@ def test_with_the_setting_only_a_flush_lets_it_go_on(crocket_server, monkeypatch
 @pytest.mark.parametrize("body, properties", [("x" * 30000, None), ("x", {"note": "x" * 30000})], ids=["body", "properties"])
 def test_the_bytes_of_failures_are_limited(crocket_server, monkeypatch, body, properties):
     monkeypatch.setattr(crocket.produced, "KEPT_BYTES", 300000)
-    with Producer(backPressureForAsyncSendNum=1) as producer:
+    with Producer(backPressureForAsyncSendNum=1, **PATIENT) as producer:
         producer.produce("t", "bad", sharding_key="k", properties=TOO_LARGE)
         with pytest.raises(SendError) as raised:
             for calls in range(1, 20):
@@ -148,23 +149,28 @@ def test_close_raises_failures(producer):
 
 
 BEGINNING = """
-import atexit, contextlib, os, sys, time
+import atexit, contextlib, logging, os, threading, time
 late = []
 atexit.register(lambda: [work() for work in late] + [print("the last handler")])
 import crocket
 bad = dict(topic="t", body="bad", properties={"note": "x" * 40000})
-p = crocket.Producer()
+p = crocket.Producer(sendMsgTimeout=60000)
 """
 ENDS = {
     "never closed": (1, "p.produce(**bad)"),
     "dropped": (1, "p.produce(**bad); del p"),
-    "closed by a callback": (1, "p.produce('t', 'x', on_result=lambda _: (p.produce(**bad), p.close())); time.sleep(1)"),
+    "closed by a callback": (
+        1,
+        "closed = threading.Event()\n"
+        "p.produce('t', 'x', on_result=lambda _: (p.produce(**bad), p.close(), closed.set()))\nclosed.wait()",
+    ),
     "in a later exit handler": (1, "late.append(lambda: crocket.Producer().produce(**bad))"),
     "stored": (0, "p.produce('t', 'good')"),
     "flushed": (0, "p.produce(**bad)\nwith contextlib.suppress(crocket.SendError): p.flush()"),
     "callback": (0, "p.produce(**bad, on_result=bool)"),
     "failures of the parent": (
         0,
+        "logging.disable()  # a child that is forked while a thread writes to stderr cannot flush it\n"
         "p.produce(**bad)\nwhile not p._thread.produced.own_failure: time.sleep(0.01)\n"
         "if os.fork(): os._exit(os.waitstatus_to_exitcode(os.wait()[1]))",
     ),
