@@ -5,6 +5,7 @@ import concurrent.futures
 import contextlib
 import functools
 import gc
+import itertools
 import os
 import queue
 import signal
@@ -166,17 +167,32 @@ def test_results_of_asynchronous_handlers(crocket_server):
 def test_a_message_is_acknowledged_when_its_future_has_succeeded(topic):
     futures = queue.Queue()
 
-    def handle(_):
-        futures.put(future := concurrent.futures.Future())
-        return future
+    class Watched(concurrent.futures.Future):
+        """Comes to the test once the consumer watches it, so set_result() reports before close() begins."""
+
+        def add_done_callback(self, function):
+            super().add_done_callback(function)
+            futures.put(self)
 
     with Consumer("g", "t", consumeThreadMax=1) as consumer:
-        consumer.consume(handle)
+        consumer.consume(lambda _: Watched())
         first, _unfinished, third = (futures.get(timeout=PATIENCE_S) for _ in "abc")
         first.set_result(None)
         third.set_result(None)
     with Consumer("g") as consumer:
         assert consumer.committed(topic) == 1
+
+
+def test_a_handler_returns_the_future_of_a_send(topic):
+    def forward(message):
+        too_large = {"note": "x" * 40000} if (message.body, message.reconsume_times) == (b"b", 0) else None
+        return producer.submit(Message("copies", message.body, properties=too_large))
+
+    with Producer(sendMsgTimeout=PATIENCE_S * 1000) as producer:
+        producer.create_topic("copies", 1)
+        with Consumer("g", "t", orderly=True) as consumer, Consumer("readers", "copies") as reader:
+            consumer.consume(forward)
+            assert [message.body for message in itertools.islice(reader, 3)] == [b"a", b"b", b"c"]
 
 
 def test_a_handler_gives_up(topic):
@@ -376,7 +392,7 @@ def test_a_flush_does_not_wait_for_later_sends_that_have_no_room(topic):
             while True:
                 await producer.send(Message("t", "other"))
 
-        async with aio.Producer(backPressureForAsyncSendNum=1) as producer:
+        async with aio.Producer(backPressureForAsyncSendNum=1, sendMsgTimeout=PATIENCE_S * 1000) as producer:
             others = [asyncio.create_task(keep_sending()) for _ in range(5)]
             mine = Message("t", "mine")
             others.append(asyncio.create_task(producer.send(mine)))
