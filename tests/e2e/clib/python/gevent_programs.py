@@ -1,5 +1,7 @@
 """What gevent_suite.py runs, in a process of its own. A wait that stops other greenlets makes it hang."""
 
+# ruff: noqa: E402 - the patches have to come before the other imports
+
 import sys
 
 if sys.argv[1] == "imported first":

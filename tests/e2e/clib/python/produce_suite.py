@@ -126,8 +126,10 @@ def test_the_bytes_of_failures_are_limited(crocket_server, monkeypatch, body, pr
     monkeypatch.setattr(crocket.produced, "KEPT_BYTES", 300000)
     with Producer(backPressureForAsyncSendNum=1, **PATIENT) as producer:
         producer.produce("t", "bad", sharding_key="k", properties=TOO_LARGE)
+        calls = 0
         with pytest.raises(SendError) as raised:
-            for calls in range(1, 20):
+            while calls < 20:
+                calls += 1
                 producer.produce("t", body, sharding_key="k", properties=properties)
         assert calls >= 9 and len(raised.value.messages) == 1 + calls
 
