@@ -6,17 +6,13 @@
 
 #include "base/need.h"
 #include "client/admin/broker.h"
-#include "net/conn.h"
 
-/* Appends the numeric addresses of all brokers of a region, also those of replicas. Its name servers run beside them. */
+/* Appends the addresses of all brokers of a region, also those of replicas. Its name servers run beside them. */
 static void add_machines(struct buf *out, const struct audit_region *r)
 {
-    struct net_address address;
-    char text[64];
     for (const struct audit_broker *b = r->brokers; b < r->brokers + r->count; b++)
         for (size_t i = 0; i < b->data->addr_count; i++)
-            if (net_address_parse(&address, b->data->addrs[i].addr, IGNORED) == 0)
-                buf_printf(out, "%.*s;", (int)net_address_format(&address, text), text);
+            buf_printf(out, "%.*s;", STR_ARG(b->data->addrs[i].addr));
 }
 
 /* Returns a machine of the other region that the broker refuses; empty: none. Other checks report a broker that does not respond. */

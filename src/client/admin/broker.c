@@ -1,6 +1,7 @@
 #include "client/admin/broker.h"
 
 #include "client/client_int.h"
+#include "net/conn.h"
 #include "wire/remoting/headers/headers_admin.h"
 #include "wire/remoting/headers/headers_client.h"
 #include "wire/remoting/headers/headers_namesrv.h"
@@ -22,7 +23,18 @@ int rmq_drain_sdks(struct rmq_client *c, const char *address, int64_t *longest_m
 
 int rmq_refused_host(struct rmq_client *c, const char *address, struct str machines, struct str *host, struct err *err)
 {
-    const struct json *json = rmq_ask_json(c, address, REQUEST_BODY(REQ_FIND_REFUSED_HOST, machines), err);
+    struct buf numeric = {0};
+    struct net_address found;
+    char text[64];
+    for (struct str one; str_item(&machines, ';', &one);)
+        if (net_address_parse(&found, one, IGNORED) == 0)
+            buf_printf(&numeric, "%.*s;", (int)net_address_format(&found, text), text);
+    if (!buf_ok(&numeric)) {
+        buf_free(&numeric);
+        return rmq_no_memory(err);
+    }
+    const struct json *json = rmq_ask_json(c, address, REQUEST_BODY(REQ_FIND_REFUSED_HOST, buf_str(&numeric)), err);
+    buf_free(&numeric);
     *host = json_str(json, "host");
     return json ? 0 : -1;
 }

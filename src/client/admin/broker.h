@@ -13,8 +13,8 @@ int rmq_runtime_info(struct rmq_client *c, const char *address, struct kv_table 
 /* Takes a broker out of the SDKs' lists. *longest_ms: age of the oldest delivery that it renews, or 0; -1 if it is in no list. */
 int rmq_drain_sdks(struct rmq_client *c, const char *address, int64_t *longest_ms, struct err *err);
 
-/* Finds a machine that may not connect to the broker, by its openTo. machines: numeric addresses with ports, separated by
- * semicolons. *host is empty if all may. */
+/* Finds a machine that may not connect to the broker, by its openTo. machines: addresses with ports, separated by
+ * semicolons; host names are looked up here. *host is empty if all may. */
 int rmq_refused_host(struct rmq_client *c, const char *address, struct str machines, struct str *host, struct err *err);
 
 /* Returns the configuration as lines of key=value. */
