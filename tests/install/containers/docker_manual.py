@@ -101,8 +101,9 @@ def with_run():
     shell(without_step.replace("crocket --advertise", "crocket:old --advertise"))
     await_health("one", "healthy")
     older = CountedTopic("older")
-    says(r"CROCKET_OPEN_TO[\s\S]*exit 1", lambda: check_config(without_step))
-    says("is valid\nexit 0", lambda: check_config(line))
+    refusal = check_config(without_step)
+    assert "CROCKET_OPEN_TO" in refusal and refusal.endswith("exit 1"), refusal
+    says("^exit 0$", lambda: check_config(line))
     yield "beside 0.6.0, the new image's check asks for the variable"
 
     older.send_until(lambda: shell("docker stop -t 60 one && docker rm one"))

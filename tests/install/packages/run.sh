@@ -15,6 +15,7 @@ if [ -z "${PACKAGES_INSIDE:-}" ]; then
 fi
 
 dir=$PACKAGES_INSIDE
+unset TMPDIR # the systems lack that folder
 system=$dir/system
 passed=0
 failed=0
