@@ -17,7 +17,8 @@ PAGE = re.sub(r"\\\n *", "", (ROOT / "docs/install.md").read_text())
 COMMANDS = re.findall(r"(?:^|`)((?:docker|crocket) [^`\n]+)", PAGE, re.M)
 CREATE_USER = "crocket create user shop --secret abcdefgh --topic orders"
 COMPOSED = "project-crocket-1"
-untried = {line for line in COMMANDS if line.startswith("docker")}
+MENTIONS = {"docker build", "docker run --rm"}  # these have no arguments, so nobody could run them
+untried = {line for line in COMMANDS if line.startswith("docker")} - MENTIONS
 
 
 def documented(part):
