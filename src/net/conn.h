@@ -167,6 +167,13 @@ void net_conn_send_mapped(struct net_conn *c, const uint8_t *bytes, size_t len);
 /* Calls fn(arg) when the whole output was sent or the connection closed: for writing large answers piece by piece. */
 void net_conn_when_sent(struct net_conn *c, void (*fn)(void *arg), void *arg);
 size_t net_conn_unsent(const struct net_conn *c);
+int64_t net_conn_sent(const struct net_conn *c); /* returns all bytes of output that the socket has taken */
+/* How far the output has come. With TLS both numbers are slightly off, as the kernel also counts what TLS adds. */
+struct net_delivery {
+    int64_t delivered; /* bytes that the peer's machine has acknowledged */
+    int64_t queued;    /* bytes in the socket that have not left this machine */
+};
+struct net_delivery net_conn_delivery(const struct net_conn *c);
 /* Lets the kernel keep only a few packets of this connection on their way, so that others do not wait behind them on a
  * slow network. Write little at a time then. false: as many as it likes. */
 void net_conn_yield(struct net_conn *c, bool yields);

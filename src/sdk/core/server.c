@@ -80,6 +80,7 @@ static const char *begin_call(struct server *s, const struct question *q, bool o
     }
     if (!s->core->conf.as_process)
         call->signer = s->core->conf.signer;
+    call->stall_ms = q->stall_ms;
     if (q->schema)
         rem_schema_write(q->schema, q->header, &call->frame);
     if (q->broker)
@@ -143,7 +144,7 @@ const char *server_tell(struct server *s, const struct question *q, struct told 
 /* ---- latency and probes ---- */
 
 /* Unanswered probes after which the connection is closed, as the address may be wrong by now. */
-enum { PROBES_SENT = 4 };
+enum { PROBES_SENT = 4, PROGRESS_MS = 3000 };
 
 static void probed(void *arg, const struct rem_command *answer, enum rem_lost lost, const char *why)
 {
@@ -154,7 +155,9 @@ static void probed(void *arg, const struct rem_command *answer, enum rem_lost lo
         server_heard(s, 0);
         return;
     }
-    if (++s->pace.probes % PROBES_SENT == 0 && lost == REM_TIMED_OUT && s->channel)
+    /* On a slow link a probe waits behind large messages, which a new connection would have to carry again. */
+    bool is_held_up = net_loop_now_ms(s->core->loop) - rem_channel_link(s->channel).progress_ms < PROGRESS_MS;
+    if (++s->pace.probes % PROBES_SENT == 0 && lost == REM_TIMED_OUT && s->channel && !is_held_up)
         rem_channel_reset(s->channel, "it has not answered for some time");
     net_timer_set(s->core->loop, &s->pace.probe, pace_probe_ms(&s->pace));
 }

@@ -241,6 +241,7 @@ static bool transmit(struct rem_channel *ch, struct forwarded *f, struct str not
         call.remark = note;
     }
     call.flags |= f->send_flags;
+    call.stall_ms = f->timeout_ms;
     rem_call_send(&call, rem_copy_body(&f->request), f->timeout_ms, done, f);
     if (oneway)
         finish(f, FORWARD_RESPONDED, NULL, NULL);
@@ -471,6 +472,12 @@ static void send_is_late(struct net_loop *loop, struct net_timer *t)
     struct forward_queue *q = f->queue;
     if (f->channel != q->channel) { /* the producer then sends it again, while it still has time */
         rem_channel_reset(f->channel, "another broker has taken its place");
+        return;
+    }
+    /* On a slow link the probe would wait behind the sends, and its timeout would end them all. */
+    int64_t left = rem_channel_link(f->channel).progress_ms + FORWARD_WAIT_MS - net_loop_now_ms(loop);
+    if (left > 0) {
+        net_timer_set(loop, t, left);
         return;
     }
     q->ready = false;

@@ -12,6 +12,7 @@
 #include "wire/remoting/call.h"
 
 #include "base/map.h"
+#include "base/minmax.h"
 #include "model/client_library.h"
 #include "net/lookup.h"
 #include "net/rounds.h"
@@ -19,6 +20,7 @@
 #include "wire/remoting/codes.h"
 #include "wire/remoting/internal_address.h"
 #include "wire/remoting/nonce.h"
+#include "wire/remoting/send_flags.h"
 #include <stdatomic.h>
 #include <stdlib.h>
 
@@ -36,6 +38,9 @@ struct pending {
     int32_t opaque;
     rem_done_fn done;
     void *arg;
+    struct rem_calls *calls;
+    struct rem_open_send send; /* in no list unless the request is a send */
+    int64_t stall_ms;
 };
 
 /* A request that waits for the nonce. */
@@ -48,6 +53,7 @@ struct held_call {
 
 struct rem_calls {
     struct list waiting;
+    struct rem_progress progress;
     bool is_connecting;
     bool goes_away; /* the peer has refused a call because it ends */
     struct net_conn *conn;
@@ -71,6 +77,7 @@ static struct rem_calls *calls_of(struct net_conn *c)
         if (calls) {
             list_init(&calls->waiting);
             list_init(&calls->held);
+            rem_progress_init(&calls->progress);
             calls->conn = c;
         }
         *state = calls;
@@ -82,6 +89,7 @@ static void finish_call(struct net_loop *loop, struct pending *p, const struct r
                         enum rem_lost lost, const char *why)
 {
     list_del(&p->node);
+    list_del(&p->send.node);
     net_timer_cancel(loop, &p->timer);
     p->done(p->arg, response, lost, why);
     free(p);
@@ -89,7 +97,17 @@ static void finish_call(struct net_loop *loop, struct pending *p, const struct r
 
 static void timed_out(struct net_loop *loop, struct net_timer *t)
 {
-    finish_call(loop, LIST_ENTRY(t, struct pending, timer), NULL, REM_TIMED_OUT, "no answer in time");
+    struct pending *p = LIST_ENTRY(t, struct pending, timer);
+    const struct rem_progress *progress = &p->calls->progress;
+    int64_t left = progress->link.progress_ms + p->stall_ms - net_loop_now_ms(loop);
+    if (left > 0) {
+        net_timer_set(loop, t, left);
+        return;
+    }
+    /* Otherwise the broker would store the message when it reads again, long after its sender has given up. */
+    if (p->stall_ms && rem_progress_is_blocked(progress, &p->send))
+        net_conn_close(p->calls->conn, "it has stopped reading");
+    finish_call(loop, p, NULL, REM_TIMED_OUT, "no answer in time");
 }
 
 /* ---- writing requests, which may have to wait for the nonce ---- */
@@ -214,6 +232,7 @@ static bool begin_call(struct rem_call *call, struct net_conn *c, int32_t code, 
     call->oneway = oneway;
     call->signer = NULL;
     call->flags = 0;
+    call->stall_ms = 0;
     call->version = ROCKETMQ_VERSION;
     call->remark = STR_NULL;
     call->relay[0] = '\0';
@@ -242,6 +261,12 @@ void rem_call_send(struct rem_call *call, struct str body, int64_t timeout_ms, r
     p->opaque = call->opaque;
     p->done = done;
     p->arg = arg;
+    p->calls = calls;
+    list_init(&p->send.node);
+    if (rem_is_send(call->code)) {
+        p->stall_ms = call->stall_ms;
+        rem_progress_add(&calls->progress, &p->send, call->conn, body.len, p->stall_ms > 0);
+    }
     p->timer.fn = timed_out;
     list_add_tail(&calls->waiting, &p->node);
     net_timer_set(net_conn_loop(call->conn), &p->timer, timeout_ms);
@@ -264,6 +289,7 @@ static void take_answer(struct net_conn *c, const struct rem_command *response)
     calls->goes_away |= response->code == RESP_GO_AWAY;
     LIST_EACH(p, &calls->waiting, struct pending, node) {
         if (p->opaque == response->opaque) {
+            rem_progress_answered(&calls->progress, &p->send);
             finish_call(net_conn_loop(c), p, response, REM_ANSWERED, NULL);
             break;
         }
@@ -307,6 +333,7 @@ void rem_calls_closed(struct net_conn *c, const char *why)
         return;
     *net_conn_state(c) = NULL;
     release_held(calls, false);
+    rem_progress_stop(&calls->progress);
     enum rem_lost lost = calls->is_connecting || calls->is_unconfirmed ? REM_NOT_SENT : REM_CLOSED;
     while (!list_empty(&calls->waiting))
         finish_call(net_conn_loop(c), LIST_ENTRY(calls->waiting.next, struct pending, node), NULL, lost, why);
@@ -323,7 +350,8 @@ struct rem_channel {
     int64_t looked_ms; /* start of the last look-up */
     const struct net_protocol *protocol;
     struct net_conn *conn;
-    bool open; /* the current or last connection was established */
+    bool open;       /* the current or last connection was established */
+    int64_t busy_ms; /* of the connections before this one */
     void (*on_closed)(void *arg);
     void *on_closed_arg;
     rem_request_fn on_request;
@@ -441,7 +469,7 @@ static bool fall_back(struct rem_channel *ch, struct net_conn *c, const char *wh
     ch->path = why == internal_is_silent ? PATH_AFTER_SILENCE : PATH_ADVERTISED;
     *net_conn_state(c) = NULL;
     *net_conn_state(ch->conn) = calls;
-    calls->conn = ch->conn;
+    calls->conn = calls->progress.conn = ch->conn;
     calls->is_connecting = true;
     calls->is_unconfirmed = false;
     LIST_EACH(h, &calls->held, struct held_call, node)
@@ -473,6 +501,7 @@ static void channel_closed(struct net_conn *c, const char *why)
             return;
         if (!ch->open && ch->path != PATH_INTERNAL)
             internal_note(str_from(ch->address), ADVERTISED_FAILS);
+        ch->busy_ms = rem_channel_link(ch).busy_ms;
         ch->conn = NULL;
         look_up_again(ch);
     }
@@ -527,6 +556,15 @@ bool rem_channel_move(struct rem_channel *ch)
 bool rem_channel_was_open(const struct rem_channel *ch)
 {
     return ch->open;
+}
+
+struct rem_link rem_channel_link(const struct rem_channel *ch)
+{
+    const struct rem_calls *calls = ch && ch->conn ? *net_conn_state(ch->conn) : NULL;
+    struct rem_link link = calls ? calls->progress.link : (struct rem_link){0};
+    if (ch)
+        link.busy_ms = max_i64(link.busy_ms, ch->busy_ms);
+    return link;
 }
 
 bool rem_channel_is_closing(const struct rem_channel *ch)

@@ -10,6 +10,7 @@
 
 #include "base/buf.h"
 #include "net/conn.h"
+#include "wire/remoting/progress.h"
 #include "wire/remoting/relay.h"
 
 struct map;
@@ -34,6 +35,9 @@ struct rem_call {
     const struct rem_signer *signer;
     int32_t flags;   /* flags of the frame, in addition to REM_FLAG_ONEWAY */
     int32_t version; /* library version of the client that the request comes from */
+    /* A send does not time out until the sends of its connection have made no progress for so long (progress.h).
+     * 0: only its timeout counts. */
+    int64_t stall_ms;
     struct str remark;
     char relay[REM_RELAY_ADDRESS]; /* address of the client for which the request is sent; "": none */
 };
@@ -64,6 +68,8 @@ extern const struct net_protocol rem_channel_protocol;
 extern const struct net_protocol rem_message_protocol;
 /* Returns whether the current or last connection was established. */
 bool rem_channel_was_open(const struct rem_channel *ch);
+/* Returns what is known about the link. Its busy_ms outlasts the connection. ch may be NULL. */
+struct rem_link rem_channel_link(const struct rem_channel *ch);
 /* Returns whether the host name is still being looked up. */
 bool rem_channel_seeks(const struct rem_channel *ch);
 /* Returns whether the connection has just broken: what is sent before the end of the loop's round does not arrive. */

@@ -44,6 +44,7 @@ targets_of() {
     model/* | deliveries/* | group/*) echo "${1%%/*}" ;;
     cluster/history) echo cluster_test_history ;;
     program/send_stress) echo crocket cluster_senders ;;
+    program/slow_links*) echo crocket cluster_burst far_line ;;
     fault*) echo crocket fault_kill crowd ;;
     campaign* | matrix/* | releases/upgrade) echo crocket crocket_shared stepped_clock cluster_load far_line clib_failover ;;
     *) echo crocket crocket_shared crocket_archive rocketmq_shared crocket_man crocket_bill ;; # all that is installed

@@ -155,6 +155,20 @@ static void a_large_message_makes_room_for_several_small_ones(void **state)
     gate_free(&g);
 }
 
+static void small_messages_cannot_keep_a_large_one_out(void **state)
+{
+    struct gate g;
+    uint32_t generation;
+    begin(b.address);
+    make_producer();
+    gate_init(&g, 10, 100);
+    assert_int_equal(gate_enter(&g, producer->part.core, 50, 0, &generation), 1);
+    assert_int_equal(gate_enter(&g, producer->part.core, 80, 0, &generation), 0);
+    assert_int_equal(gate_enter(&g, producer->part.core, 80, 10, &generation), 2);
+    assert_int_equal(gate_enter(&g, producer->part.core, 1, 0, &generation), 0);
+    gate_free(&g);
+}
+
 /* ---- flushes and slow callbacks ---- */
 
 static atomic_int results, failures;
@@ -599,6 +613,7 @@ int main(void)
         TEST(the_longest_time_out_is_not_over_at_once),
         TEST(producers_begin_with_any_queue),
         TEST(a_large_message_makes_room_for_several_small_ones),
+        TEST(small_messages_cannot_keep_a_large_one_out),
         TEST(a_flush_waits_only_for_earlier_sends),
         TEST(threads_flush_side_by_side),
         TEST(a_send_waits_for_a_slow_callback),

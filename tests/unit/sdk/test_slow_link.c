@@ -42,6 +42,7 @@ static void *run_link(void *unused)
             break;
         allowed -= up;
     }
+    is_over = true;
     close(ends[0].fd);
     close(ends[1].fd);
     return NULL;
@@ -62,10 +63,15 @@ static void send_backlog(void)
     }
 }
 
-static void responses_are_read_beside_a_backlog(void **state)
+/* The link carries nothing yet. */
+static pthread_t begin_behind_link(const char *timeout_ms)
 {
-    char address[64], far[300];
+    static char far[300];
+    char address[64];
     pthread_t link;
+    stored = failed = 0;
+    allowed = 0;
+    is_over = false;
     listener = hang_at(address);
     snprintf(far, sizeof far,
              "{'brokerDatas':[{'brokerAddrs':{'0':'%s'},'brokerName':'b','cluster':'C'}],"
@@ -74,12 +80,18 @@ static void responses_are_read_beside_a_backlog(void **state)
     at_a[0] = (struct canned_answer){REQ_GET_ROUTEINFO_BY_TOPIC, "topic=Far", .body = far};
     stores(at_b);
     begin(address);
-    crocket_set(client, "sendMsgTimeout", "120000", NULL);
+    crocket_set(client, "sendMsgTimeout", timeout_ms, NULL);
     crocket_set(client, "sendElsewhereAfter", "0", NULL);
     crocket_set(client, "autoBatch", "false", NULL);
     crocket_set(client, "compressMsgBodyOverHowmuch", "100000000", NULL);
     make_producer();
     assert_int_equal(pthread_create(&link, NULL, run_link, NULL), 0);
+    return link;
+}
+
+static void responses_are_read_beside_a_backlog(void **state)
+{
+    pthread_t link = begin_behind_link("120000");
     send_backlog();
 
     allowed = SLOW_BYTES;
@@ -96,8 +108,26 @@ static void responses_are_read_beside_a_backlog(void **state)
     assert_int_equal(failed, 0);
 }
 
+static void sends_that_time_out_before_they_leave_are_never_written(void **state)
+{
+    const long enough = 2L * MESSAGES * SIZE;
+    pthread_t link = begin_behind_link("2000");
+    send_backlog();
+    AWAIT(failed == MESSAGES);
+
+    allowed = enough;
+    AWAIT(is_over);
+    bool has_ended = atomic_exchange(&is_over, true);
+    pthread_join(link, NULL);
+    close(listener);
+    assert_int_equal(failed, MESSAGES);
+    assert_true(has_ended);
+    assert_in_range(enough - allowed, 0, (MESSAGES - 1) * SIZE); /* only what the sockets had taken */
+}
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = {TEST(responses_are_read_beside_a_backlog)};
+    const struct CMUnitTest tests[] = {TEST(responses_are_read_beside_a_backlog),
+                                       TEST(sends_that_time_out_before_they_leave_are_never_written)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
