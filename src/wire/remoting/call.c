@@ -482,8 +482,10 @@ static void channel_opened(struct net_conn *c)
 {
     struct rem_channel *ch = net_conn_user(c);
     struct rem_calls *calls = *net_conn_state(c);
-    if (calls)
+    if (calls) {
         calls->is_connecting = false;
+        calls->progress.link.opened_ms = net_loop_now_ms(net_conn_loop(c));
+    }
     if (ch && ch->path == PATH_INTERNAL) {
         net_timer_set(ch->loop, &calls->nonce_timer, CONNECT_MS);
     } else if (ch) {

@@ -13,6 +13,7 @@
 
 /* Times by the monotonic clock; 0: never. */
 struct rem_link {
+    int64_t opened_ms;   /* when the peer's machine accepted the connection */
     int64_t progress_ms; /* when the sends last made progress */
     int64_t busy_ms;     /* when the link was last seen to carry bytes while others had to wait */
 };

@@ -3,6 +3,8 @@
 # test slow_links_far, patient: far
 # test slow_links_proxy, patient: proxy
 # test slow_links_forwarded, patient: forwarded
+# test slow_links_unplugged, patient: unplugged
+# test slow_links_hanging, patient: hanging
 
 import base64
 import json
@@ -13,9 +15,9 @@ import time
 from collections import Counter
 from pathlib import Path
 
-from harness.brokers import start_broker
+from harness.brokers import await_count, start_broker
 from harness.far_line import FarLine
-from harness.machines import HERE, run, until
+from harness.machines import HERE, address, run, suspend, until
 from harness.protocols.frames import Connection
 from harness.protocols.remoting import SEND, Remoting
 from harness.servers import CROCKET, START_S, crocket, servers
@@ -78,6 +80,23 @@ def check_forwarding(count):
     assert len(brokers) == count and brokers.count("drained") < count / 2, Counter(brokers)
 
 
+def check_lost_machine(fault):
+    """The other brokers take the messages, although these are older than sendMsgTimeout by then."""
+    for number, host in machines.hosts.items():  # without replicas, since a lost replica would hold up the others
+        command = f"{'server' if number == 1 else 'broker'} -n {address(1)}:9876 --data data{number} --listen {host.address} --advertise {host.address}"
+        servers.start(number, command, inside=host.inside, brokerName=f"broker-{number}", **PLAIN)
+    os.environ["NAMESRV_ADDR"] = f"{address(1)}:9876"
+    await_count(3, "^DefaultCluster ", "admin clusterList")
+    crocket("create topic plain")
+    await_count(3, '"writeQueueNums"', "admin topicRoute -t plain")
+    limit_uplink("8mbit")
+    burst = start_burst("plain", 1200, 10000)
+    time.sleep(4)
+    fault()
+    _, said = burst.communicate(timeout=START_S)
+    assert burst.returncode == 0, said[-2000:]
+
+
 def check_cut_link():
     crocket("create topic cut")
     limit_uplink("2mbit")
@@ -89,17 +108,27 @@ def check_cut_link():
     assert burst.returncode == 1, said
 
 
+def start_cluster():
+    machines.start_all(machines.FIRST, **PLAIN)
+    machines.await_in_sync(machines.FIRST)
+
+
 machines.begin(3)
-if sys.argv[1] == "far":
-    FarLine(str(BUILT), list(machines.hosts.values()), one_way_ms=50)
-machines.start_all(machines.FIRST, **PLAIN)
-machines.await_in_sync(machines.FIRST)
-if sys.argv[1] == "proxy":
+if sys.argv[1] == "unplugged":
+    check_lost_machine(machines.hosts[3].unplug)
+elif sys.argv[1] == "hanging":
+    check_lost_machine(lambda: suspend(servers[3]))
+elif sys.argv[1] == "proxy":
+    start_cluster()
     servers.start("proxy", f"proxy -n {machines.list_of(machines.FIRST, ';')}")
     check_burst("plain", "20mbit", 4000, 10000)
 elif sys.argv[1] == "forwarded":
+    start_cluster()
     check_forwarding(1000)
 else:
+    if sys.argv[1] == "far":
+        FarLine(str(BUILT), list(machines.hosts.values()), one_way_ms=50)
+    start_cluster()
     check_burst("small", "2mbit", 8000, 100)
     check_burst("keys", "2mbit", 2000, 1000, keys=100)
     check_burst("large", "4mbit", 2, 2 << 20)
