@@ -65,7 +65,8 @@ retention_expiry() {
             $RETENTION_SECONDS
         step "retention: the journal has what $client has missed" retention_says "older than the topic" admin listDiscards -g "prices_$client"
     done
-    step 'retention: the doctor explains it, and raises no alarm' retention_no_alarm
+    # The doctor is right to warn in the second before the last messages expire.
+    step 'retention: the doctor explains it, and raises no alarm' wait_until 60 retention_no_alarm
 }
 
 retention_rewind() {

@@ -66,6 +66,13 @@ final class PopRequests {
         return api.popMessageAsync(broker, Target.BROKER, header, CALL_MS);
     }
 
+    /** Pops again after an empty response, as consumers do: when any test deletes a topic or a group, waiting pops end empty. */
+    CompletableFuture<PopResult> popPatiently(PopMessageRequestHeader header) {
+        return popLater(header).thenComposeAsync(result -> result.getPopStatus() == PopStatus.POLLING_NOT_FOUND
+            ? popLater(header)
+            : CompletableFuture.completedFuture(result));
+    }
+
     PopResult pop(PopMessageRequestHeader header) throws Exception {
         return popLater(header).get(CALL_MS, TimeUnit.MILLISECONDS);
     }

@@ -208,7 +208,7 @@ class PopTest extends ClientTest {
         String topic = newTopic(2);
         String group = newGroup();
         pops.expectNothing(topic, group, 200);
-        CompletableFuture<PopResult> held = pops.popLater(PopRequests.popHeader(topic, group, 8, 60_000, 20_000));
+        CompletableFuture<PopResult> held = pops.popPatiently(PopRequests.popHeader(topic, group, 8, 60_000, 20_000));
         eventually("a pop that waits", () -> pops.waiting(topic, group) == 1);
         producer().send(message(topic, "awaited"), queue(topic, 1));
         PopResult result = held.get(10, TimeUnit.SECONDS);
@@ -289,7 +289,7 @@ class PopTest extends ClientTest {
         assertEquals(PopStatus.POLLING_NOT_FOUND, pops.pop(header).getPopStatus());
         header.setPollTime(20_000);
         header.setBornTime(System.currentTimeMillis());
-        CompletableFuture<PopResult> held = pops.popLater(header);
+        CompletableFuture<PopResult> held = pops.popPatiently(header);
         Thread.sleep(200);
         pops.ack(topic, group, same.get(1));
         PopResult rest = held.get(10, TimeUnit.SECONDS);
