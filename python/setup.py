@@ -24,7 +24,7 @@ TOP = Path(__file__).resolve().parent.parent
 MOST_JOBS = 8  # a container sees all processors of its host, but has little of the memory
 
 
-def installed_library() -> "str | None":
+def installed_library() -> str | None:
     """Find the installed library. An older one may lack functions of the header, and does not count."""
     try:
         library = ctypes.CDLL("libcrocket.so.1")
@@ -57,7 +57,7 @@ def build_extension(package: Path) -> None:
     command += [*shlex.split(os.environ.get("CFLAGS", "-s")), "-o", str(package / "_fast.abi3.so")]
     try:
         subprocess.run([*command, *sorted(TOP.glob("python/extension/*.c"))], check=True)
-    except (OSError, subprocess.CalledProcessError):
+    except OSError, subprocess.CalledProcessError:
         sys.stderr.write(
             "warning: the extension of crocket was not compiled, so the package is several times slower: "
             "install a C compiler and the headers of Python (python3-dev), and then the package again\n"
@@ -89,7 +89,7 @@ class WithLibrary(Distribution):
 class WheelForAnyPython(bdist_wheel):
     """Fits every version of Python all the same."""
 
-    def get_tag(self) -> "tuple[str, str, str]":
+    def get_tag(self) -> tuple[str, str, str]:
         """Name the machine only."""
         return "py3", "none", super().get_tag()[2]
 

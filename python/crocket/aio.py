@@ -16,7 +16,7 @@ import time
 from concurrent.futures import Future
 from contextlib import suppress
 from functools import partial, wraps
-from typing import TYPE_CHECKING, Any, Callable, TypeVar, cast, overload
+from typing import TYPE_CHECKING, Any, cast, overload
 
 import crocket
 from crocket import callbacks
@@ -30,10 +30,9 @@ from crocket.message import needed
 from crocket.sending import Batch, Send
 
 if TYPE_CHECKING:
-    from collections.abc import AsyncIterator, Awaitable, Coroutine, Iterable, Sequence
+    from collections.abc import AsyncIterator, Awaitable, Callable, Coroutine, Iterable, Sequence
     from types import TracebackType
-
-    from typing_extensions import Self, Unpack
+    from typing import Self, Unpack
 
     from crocket.delivery import Fetch, HandlerDelivery
     from crocket.message import Message, Queue
@@ -245,9 +244,6 @@ class Transaction:
         await asyncio.shield(asyncio.get_running_loop().run_in_executor(None, self._sync.__exit__, kind, error, trace))
 
 
-_Method = TypeVar("_Method")
-
-
 class _KnowingCaller:
     """Lets a coroutine method know which task has called it: wait_for, gather and shield may run it in another one."""
 
@@ -266,8 +262,8 @@ class _KnowingCaller:
         return wraps(method)(lambda *arguments, **keywords: run(_current_task(), *arguments, **keywords))
 
 
-def _knowing_caller(method: _Method) -> _Method:
-    return cast("_Method", _KnowingCaller(method))
+def _knowing_caller[Method](method: Method) -> Method:
+    return cast("Method", _KnowingCaller(method))
 
 
 def _current_task() -> object:

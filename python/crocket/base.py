@@ -14,20 +14,20 @@ import threading
 import weakref
 from contextlib import ExitStack, suppress
 from numbers import Number
-from typing import TYPE_CHECKING, Any, Callable, Union, overload
+from typing import TYPE_CHECKING, Any, overload
 
 from crocket import callbacks, green, logs, uncollected
 from crocket.library import WHY_SLOW, Cause, Error, Handle, c_text, expect, lib, real_number, version, whole_number
 from crocket.message import Queue, queue_handle, queue_of
 
 if TYPE_CHECKING:
+    from collections.abc import Callable
     from types import TracebackType
-
-    from typing_extensions import Self, Unpack
+    from typing import Self, Unpack
 
     from crocket.settings import FromDictionary, Settings
 
-Setting = Union[str, int, bool]
+Setting = str | int | bool
 
 _open: weakref.WeakSet[Client] = weakref.WeakSet()
 

@@ -94,7 +94,7 @@ def _stored(numbers: Any, count: int) -> None:
     for number in numbers[:count]:
         try:
             _targets.pop(number)(None, None)
-        except BaseException as error:  # noqa: PERF203 - the other sends still need their results
+        except BaseException as error:  # the other sends still need their results
             _log_failure(error)
 
 

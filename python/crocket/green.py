@@ -12,7 +12,10 @@ import sys
 import threading
 from concurrent.futures import Future
 from functools import partial
-from typing import Any, Callable
+from typing import TYPE_CHECKING, Any
+
+if TYPE_CHECKING:
+    from collections.abc import Callable
 
 _IDLE_THREADS = 32
 
@@ -76,7 +79,7 @@ class Hub:
             while not done.is_set():
                 try:
                     done.wait()
-                except BaseException as error:  # noqa: PERF203 - kill() or a Timeout; the call still uses its arguments
+                except BaseException as error:  # kill() or a Timeout; the call still uses its arguments
                     interruptions.append(error)
             watcher.stop()
         if not lent:

@@ -16,16 +16,19 @@ from enum import Enum, IntEnum
 from numbers import Real
 from pathlib import Path
 from types import SimpleNamespace
-from typing import Any, Callable
+from typing import TYPE_CHECKING, Any
 
 from crocket import extension, green
+
+if TYPE_CHECKING:
+    from collections.abc import Callable
 
 FOLDER = Path(__file__).parent
 FLUSH_MS = 3_600_000  # of one wait in close(), which then waits again
 
 
 class NamedNumber(IntEnum):
-    """Prints as Cause.INVALID, also since Python 3.11, where an IntEnum prints as a number."""
+    """Prints as Cause.INVALID, whereas an IntEnum prints as a number."""
 
     def __str__(self) -> str:
         return Enum.__str__(self)

@@ -5,12 +5,15 @@ from __future__ import annotations
 import _thread
 import threading
 from concurrent.futures import Future
-from typing import Any, Callable, TypeVar
+from typing import TYPE_CHECKING, Any, TypeVar
+
+if TYPE_CHECKING:
+    from collections.abc import Callable
 
 _T = TypeVar("_T")
 _RLock: Any = _thread.RLock  # type: ignore[attr-defined, unused-ignore]
 _MEMBERS = {"_condition", "_state", "_result", "_exception", "_waiters", "_done_callbacks"}
-IS_AS_KNOWN = set(vars(Future())) == _MEMBERS  # so it is from Python 3.9 to 3.13
+IS_AS_KNOWN = set(vars(Future())) == _MEMBERS  # a later Python may have others
 
 
 class _LazyCondition(_RLock):  # type: ignore[misc]

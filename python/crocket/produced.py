@@ -4,9 +4,10 @@ from __future__ import annotations
 
 import ctypes
 import threading
+from collections.abc import Callable
 from contextlib import suppress
 from functools import cache
-from typing import TYPE_CHECKING, Any, Callable, Optional
+from typing import TYPE_CHECKING, Any
 
 from crocket import uncollected
 from crocket.library import Cause, Error, error_of, lib, quick
@@ -35,7 +36,7 @@ class SendError(Error):
         return SendError, (str(self), first, self.messages)
 
 
-OnResult = Callable[[Optional[SendError]], object]
+OnResult = Callable[[SendError | None], object]
 
 
 def _size_of(native: Native) -> int:

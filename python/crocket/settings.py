@@ -1,9 +1,9 @@
 """The settings of docs/client-settings.md, for type checkers. Written by ./dev docs from src/sdk/client_conf.def."""
 
 from os import PathLike
-from typing import Any, Literal, TypedDict, Union
+from typing import Any, Literal, TypedDict
 
-Text = Union[str, PathLike[str], None]
+Text = str | PathLike[str] | None
 
 Settings = TypedDict(
     "Settings",
@@ -66,10 +66,10 @@ Settings = TypedDict(
         "tls.client.keyPassword": Text,
         "tls_client_trustCertPath": Text,
         "tls.client.trustCertPath": Text,
-        "tls_client_authServer": Union[bool, Literal["auto", "true", "false"]],
-        "tls.client.authServer": Union[bool, Literal["auto", "true", "false"]],
-        "tls_client_checkHost": Union[bool, Literal["auto", "true", "false"]],
-        "tls.client.checkHost": Union[bool, Literal["auto", "true", "false"]],
+        "tls_client_authServer": bool | Literal["auto", "true", "false"],
+        "tls.client.authServer": bool | Literal["auto", "true", "false"],
+        "tls_client_checkHost": bool | Literal["auto", "true", "false"],
+        "tls.client.checkHost": bool | Literal["auto", "true", "false"],
         "tls_public_trustCertPath": Text,
         "tls.public.trustCertPath": Text,
         "tls_protocols": Text,

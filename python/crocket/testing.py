@@ -18,8 +18,7 @@ import pytest
 
 if TYPE_CHECKING:
     from collections.abc import Iterator
-
-    from typing_extensions import Self
+    from typing import Self
 
 _WAIT_S = 60  # for a start or a stop, which take a fraction of a second on an idle machine
 # They name the developer's own servers, with their keys and TLS.

@@ -9,10 +9,13 @@ from __future__ import annotations
 import atexit
 import ctypes
 from contextvars import Context
-from typing import Any, Callable
+from typing import TYPE_CHECKING, Any
 
 from crocket import green
 from crocket.library import lib, quick
+
+if TYPE_CHECKING:
+    from collections.abc import Callable
 
 _LOCKED = 0  # PyGILState_LOCKED: the thread had the GIL already
 # Only CPython has these states, and a system's library may be older.
@@ -25,11 +28,6 @@ def _function(name: str, *types: Any) -> Any:
 
 
 def _release() -> None:
-    # Before 3.12.4, Python crashes if a destructor takes the GIL while the state is dropped, as those of sqlite3 do.
-    # These versions have the thread's locals in this dictionary.
-    values = _function("PyThreadState_GetDict", ctypes.c_void_p)()
-    if values:
-        _function("PyDict_Clear", None, ctypes.c_void_p)(values)
     _function("PyGILState_Release", None, ctypes.c_int)(_LOCKED)
 
 

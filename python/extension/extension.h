@@ -1,5 +1,5 @@
 /*
- * crocket._fast: shortcuts for the usual cases of the package's hot functions, on the stable ABI of CPython 3.9.
+ * crocket._fast: shortcuts for the usual cases of the package's hot functions, on the stable ABI of CPython 3.15.
  *
  * The classes and their rules are in Python, and work without this module. A shortcut fills in the same __slots__ as
  * the function that it stands for, and calls that function whenever there is something to decide or to report.
@@ -10,7 +10,8 @@
 #ifndef CROCKET_PYTHON_EXTENSION_H
 #define CROCKET_PYTHON_EXTENSION_H
 
-#include "stable_abi.h"
+#define Py_LIMITED_API 0x030F0000
+#include <Python.h>
 
 #include <crocket/crocket.h>
 #include <string.h>
@@ -75,10 +76,7 @@ struct shortcut {
 extern struct shortcut call_shortcuts[], message_shortcuts[], send_shortcuts[], delivery_shortcuts[];
 extern PyMethodDef call_functions[], message_functions[], send_functions[], produce_functions[], delivery_functions[];
 
-/* Calls without a tuple. They work alike since Python 3.7, but the limited headers name the flag only since 3.10. */
-#ifndef METH_FASTCALL
-#define METH_FASTCALL 0x0080
-#endif
+/* Calls without a tuple. */
 #define AS_METHOD(function)     (PyCFunction)(void (*)(void))(function)
 #define POSITIONAL(function)    AS_METHOD(function), METH_FASTCALL
 #define WITH_KEYWORDS(function) AS_METHOD(function), METH_FASTCALL | METH_KEYWORDS

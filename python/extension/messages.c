@@ -17,7 +17,7 @@ static void reference_finalize(PyObject *self)
 {
 }
 
-static PyMemberDef reference_members[] = {{"handle", T_ULONG, offsetof(struct reference, handle), 0, NULL}, {0}};
+static PyMemberDef reference_members[] = {{"handle", Py_T_ULONG, offsetof(struct reference, handle), 0, NULL}, {0}};
 _Static_assert(sizeof(unsigned long) == sizeof(void *), "the member `handle` is a pointer");
 static PyType_Slot reference_slots[] = {{Py_tp_dealloc, (void *)reference_free},
                                         {Py_tp_finalize, (void *)reference_finalize},

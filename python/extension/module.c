@@ -51,7 +51,7 @@ static PyObject *bind(PyObject *module, PyObject *address_of)
 static bool find_slot(PyObject *class, const char *name, Py_ssize_t *offset)
 {
     for (PyMemberDef *m = PyType_GetSlot((PyTypeObject *)class, Py_tp_members); m && m->name; m++)
-        if (m->type == T_OBJECT_EX && strcmp(m->name, name) == 0) {
+        if (m->type == Py_T_OBJECT_EX && strcmp(m->name, name) == 0) {
             *offset = m->offset;
             return true;
         }

@@ -13,7 +13,7 @@ clib_python_pip() {
 # Into python, and without its extension into python-plain.
 clib_python_wheel() {
     clib_python_pip wheel "$CHECKOUT/python" -w "$E2E_WORK/wheel" && clib_python_pip install "$E2E_WORK"/wheel/*.whl --target "$E2E_WORK/python" &&
-        cp -r "$E2E_WORK/python" "$E2E_WORK/python-plain" && rm "$E2E_WORK/python-plain/crocket/_fast.abi3.so"
+        cp -R "$E2E_WORK/python" "$E2E_WORK/python-plain" && rm "$E2E_WORK/python-plain/crocket/_fast.abi3.so"
 }
 # As it was committed, with the library that the loader finds. There is no compiler.
 clib_python_git() {
@@ -47,20 +47,6 @@ clib_python_plain() {
     for suite; do clib_python_pytest "$clib_python_files/${suite}_suite.py" || return; done
 }
 
-# clib_python_version VERSION: the tests of acknowledging with another interpreter.
-clib_python_version() {
-    local clib_python_home
-    clib_python_choose "$1" && clib_python_pytest "$clib_python_files/acknowledge_suite.py" "$clib_python_files/generated_suite.py"
-}
-# clib_python_choose VERSION: sets clib_python_home to that interpreter, from conda-forge.
-clib_python_choose() {
-    clib_python_home=$E2E_BUILD/clib-python-$1
-    make_once "$clib_python_home" "$clib_python_files/requirements.txt" clib_python_create "$1" && clib_python_home=$clib_python_home/env
-}
-clib_python_create() {
-    rm -rf "$clib_python_home/env" && flock "$E2E_BUILD/micromamba.lock" micromamba create -q -y -p "$clib_python_home/env" -c conda-forge "python=$1" pip pytest
-}
-
 # RocketMQ's package takes the library that lies in its folder.
 clib_older_install() {
     cp "$(clib_library)/librocketmq.so" "$("$clib_python_home/bin/python" -c 'import sysconfig; print(sysconfig.get_path("purelib"))')/rocketmq/"
@@ -74,7 +60,7 @@ clib_older_program() {
     local lib
     lib=$(clib_library)
     # shellcheck disable=SC2086
-    cc -std=gnu11 -Wall -Werror ${CLIB_CFLAGS:-} -I"$CHECKOUT/src" -I"$CHECKOUT/include" -o "$E2E_WORK/clib-older" "$E2E_DIR/clib/older.c" -L"$lib" -lrocketmq \
+    cc -std=gnu23 -Wall -Werror ${CLIB_CFLAGS:-} -I"$CHECKOUT/src" -I"$CHECKOUT/include" -o "$E2E_WORK/clib-older" "$E2E_DIR/clib/older.c" -L"$lib" -lrocketmq \
         "-Wl,-rpath,$lib" && "$E2E_WORK/clib-older" namesrv="$NAMESRV" topic=clib_older log="$E2E_WORK/clib-older.log"
 }
 
@@ -145,10 +131,6 @@ part_clib_python() {
     clib_python_begin 'clib_python: the extension changes no result and leaks nothing' clib_python_pytest "$clib_python_files/extension_suite.py"
     clib_python_begin 'clib_python: sending and handlers without the extension' clib_python_plain values results transactions
     clib_python_begin 'clib_python: acknowledging without the extension' clib_python_plain acknowledge generated
-    if has_programs 'clib_python: Python 3.9 and 3.13' micromamba; then
-        clib_python_begin 'clib_python: both with Python 3.9' clib_python_version 3.9
-        clib_python_begin 'clib_python: both with Python 3.13' clib_python_version 3.13
-    fi
     clib_python_begin 'clib_python: the manual and the examples lose nothing when their work goes wrong' clib_python_pytest "$clib_python_files/interrupted_suite.py"
     clib_python_begin "clib_python: the manual's programs and recipes" clib_python_pytest "$clib_python_files/manual_suite.py"
     clib_python_begin "clib_python: RocketMQ's package" clib_python_run "$E2E_WORK/python" "$clib_python_files/rocketmq_suite.py"

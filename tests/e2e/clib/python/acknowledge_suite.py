@@ -5,7 +5,6 @@ import itertools
 import os
 import pickle
 import subprocess
-import sys
 import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
@@ -308,7 +307,6 @@ def test_the_message_of_a_task_that_has_not_finished_is_not_confirmed(topic, end
     assert saved(topic) == 1
 
 
-@pytest.mark.skipif(sys.version_info < (3, 11), reason="asyncio.timeout")
 def test_a_message_whose_loop_has_timed_out_comes_again(topic):
     async def main():
         async with aio.Consumer("g", "t") as consumer:
@@ -489,7 +487,7 @@ def test_close_warns_only_of_what_the_program_has_got(topic, caplog, end, is_asy
 def test_a_half_read_list_is_warned_of_once(topic, caplog):
     with Consumer("g", "t") as consumer:
         for _ in range(2):
-            list(zip([1], consumer.poll(1, PATIENCE_S)))
+            list(zip([1], consumer.poll(1, PATIENCE_S), strict=False))
         consumer.poll(0, 0)
     assert warnings(caplog) == ["messages come again,"]
 

@@ -279,17 +279,16 @@ consumer.wait()
 
 
 def allocated():
-    """Returns the blocks of Python, the references to None, and the bytes of malloc."""
+    """Returns the blocks of Python and the bytes of malloc."""
 
     class Info(ctypes.Structure):
         _fields_ = [("fields", ctypes.c_size_t * 10)]
 
     gc.collect()
-    sys._clear_type_cache()  # it keeps the names of attributes
+    sys._clear_internal_caches()  # it keeps the names of attributes
     mallinfo = getattr(ctypes.CDLL(None), "mallinfo2", lambda: Info())  # only glibc has it
     mallinfo.restype = Info
-    references = sys.getrefcount(None) if sys.version_info < (3, 12) else 0  # since then it is immortal
-    return sys.getallocatedblocks(), references, mallinfo().fields[7]
+    return sys.getallocatedblocks(), mallinfo().fields[7]
 
 
 def move_in_all_ways(name, count):
@@ -334,6 +333,6 @@ def test_nothing_leaks(crocket_server):
     move_in_all_ways("first", 5000)
     before = allocated()
     move_in_all_ways("second", count)
-    blocks, references, malloced = (after - first for after, first in zip(allocated(), before))
-    print(f"{count} messages have left {blocks} blocks, {references} references to None and {malloced} bytes")
-    assert blocks < 500 and abs(references) < 500 and malloced < 2 << 20
+    blocks, malloced = (after - first for after, first in zip(allocated(), before, strict=False))
+    print(f"{count} messages have left {blocks} blocks and {malloced} bytes")
+    assert blocks < 500 and malloced < 2 << 20

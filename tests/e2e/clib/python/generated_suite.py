@@ -218,7 +218,7 @@ def test_nothing_unhandled_is_acknowledged(crocket_server, caplog):
     programs = [Program(number) for number in range(PROGRAMS)]
     with Producer(sendMsgTimeout=PATIENCE_S * 1000, mqClientApiTimeout=PATIENCE_S * 1000) as producer, ThreadPoolExecutor(40) as pool:
         losses = list(pool.map(lambda program: program.lost(producer), programs))
-    reports = [f"{one.name} has lost {lost}: {one.workers} workers, commits={one.commits}, {one.settings}\n{one.text}" for one, lost in zip(programs, losses) if lost]
+    reports = [f"{one.name} has lost {lost}: {one.workers} workers, commits={one.commits}, {one.settings}\n{one.text}" for one, lost in zip(programs, losses, strict=False) if lost]
     assert not reports, "\n".join(reports)
     assert sum(len(one.work.failing) < 5 for one in programs) > PROGRAMS / 2, "too few programs have met a failure"
     assert sum(one.passed > 0 for one in programs) > PROGRAMS / 3, "too few programs have acknowledged anything"

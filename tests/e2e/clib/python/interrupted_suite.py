@@ -128,4 +128,4 @@ def test_nothing_is_lost(crocket_server, commands, tmp_path, fault):
             producer.send_batch([Message(topic, str(number), tag="books") for number in range(6)])
     with ThreadPoolExecutor(8) as pool:
         losses = pool.map(lambda program: lost(program, commands[program], fault, tmp_path), PROGRAMS)
-        assert {program.name: count for program, count in zip(PROGRAMS, losses) if count} == {}
+        assert {program.name: count for program, count in zip(PROGRAMS, losses, strict=False) if count} == {}

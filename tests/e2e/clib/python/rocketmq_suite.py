@@ -7,7 +7,7 @@ import threading
 import time
 import unittest
 import uuid
-from typing import Callable
+from collections.abc import Callable
 
 from rocketmq.client import ConsumeStatus, Message, Producer, PushConsumer, ReceivedMessage, TransactionMQProducer, TransactionStatus
 from rocketmq.exceptions import ProducerSendSyncFailed, PushConsumerStartFailed

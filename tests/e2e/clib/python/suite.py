@@ -8,8 +8,9 @@ import threading
 import time
 import unittest
 import uuid
-from datetime import datetime, timedelta, timezone
-from typing import Any, Callable
+from datetime import datetime, timedelta, UTC
+from typing import Any
+from collections.abc import Callable
 
 import crocket
 from crocket import Cause, Message, aio
@@ -50,7 +51,7 @@ class Cases(unittest.TestCase):
         self.assertEqual((sent.queue, sent.offset, sent.offset_id, 0), (got.queue, got.offset, got.offset_id, got.reconsume_times))
         self.assertEqual("groß", got.properties["größe"])
         self.assertIsNone(got.get("absent"))
-        self.assertLess(abs(datetime.now(timezone.utc) - (got.born or datetime.min)), timedelta(minutes=1))
+        self.assertLess(abs(datetime.now(UTC) - (got.born or datetime.min)), timedelta(minutes=1))
 
     def test_many_without_waiting(self) -> None:
         bodies = [str(i) for i in range(2000)]

@@ -11,7 +11,7 @@ import sys
 import textwrap
 import time
 import tracemalloc
-from datetime import datetime, timezone
+from datetime import datetime, UTC
 from decimal import Decimal
 from fractions import Fraction
 from pathlib import Path
@@ -101,7 +101,7 @@ def test_a_client_is_not_copied():
 
 
 def test_a_message_is_built_for_a_test():
-    born = datetime(2026, 1, 2, tzinfo=timezone.utc)
+    born = datetime(2026, 1, 2, tzinfo=UTC)
     message = order().as_received(reconsume_times=3, offset=7, born=born)
     assert (message.reconsume_times, message.offset, message.born, message.queue.topic) == (3, 7, born, "orders")
     assert message.id and message.stored and message.forward("orders") == order()

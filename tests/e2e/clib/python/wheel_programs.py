@@ -187,7 +187,7 @@ def reference_counts_do_not_drift():
     move(50)
     before = counts()
     move(1000)
-    drifts = [now - then for now, then in zip(counts(), before)]
+    drifts = [now - then for now, then in zip(counts(), before, strict=False)]
     assert max(map(abs, drifts)) < 500, drifts
 
 
