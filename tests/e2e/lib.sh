@@ -168,8 +168,10 @@ server_stop() { "${1}_stop" "$2"; }
 # server_kill KIND DIR: kill -9.
 server_kill() { "${1}_kill" "$2"; }
 
+# RocketMQ's libraries use these, and Java warns of that in the output that tests compare.
+JAVA_ALLOWS='--sun-misc-unsafe-memory-access=allow --enable-native-access=ALL-UNNAMED'
 # Options of small programs, of which there are hundreds: with these and the archive of build_java they start with a third of the processor time.
-E2E_JVM='-Xms32m -Xmx256m -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -Xlog:disable'
+E2E_JVM='-Xms32m -Xmx256m -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -Xlog:disable '$JAVA_ALLOWS
 
 # java_run PROGRAM ARGS...: one of the programs of tests/e2e/java with the class path that build_java left. JAVA_RUN_OPTIONS: more
 # options for the JVM. JAVA_RUN=exec makes it the shell itself, so that $! of one in the background is what has to be killed.
@@ -211,7 +213,7 @@ make_once() {
 maven_build() {
     local home=$1 project=$2
     shift 2
-    command -v mvn >/dev/null || die "mvn is not installed: install a JDK 11 or later and Maven (Debian: default-jdk-headless maven)"
+    command -v mvn >/dev/null || die "mvn is not installed: install a JDK 25 and Maven (Debian: default-jdk-headless maven)"
     say "building $project for ${home##*/} (log: $home.log)"
     rm -rf "${home:?}/lib" # it may have another release's
     mvn -B -q -ntp -f "$E2E_DIR/$project/pom.xml" -De2e.build="$home" "$@" test-compile dependency:copy-dependencies \

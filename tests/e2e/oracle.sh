@@ -51,7 +51,7 @@ END
 oracle_java() {
     local log=$1 heap=$2
     shift 2
-    ROCKETMQ_HOME="$E2E_BUILD/home" java -Xms"$heap" -Xmx"$heap" -XX:MaxDirectMemorySize=1g -XX:+UseSerialGC -XX:SharedArchiveFile="$E2E_JAVA/lib.jsa" \
+    ROCKETMQ_HOME="$E2E_BUILD/home" java $JAVA_ALLOWS -Xms"$heap" -Xmx"$heap" -XX:MaxDirectMemorySize=1g -XX:+UseSerialGC -XX:SharedArchiveFile="$E2E_JAVA/lib.jsa" \
         -XX:-OmitStackTraceInFastThrow ${ORACLE_JVM:-} -Duser.home="$E2E_BUILD/home" \
         -Drmq.logback.configurationFile="$E2E_DIR/logback-server.xml" -cp "${ORACLE_CLASS_PATH:-$E2E_JAVA/lib/*}" "$@" >>"$log" 2>&1 &
     ORACLE_PID=$!

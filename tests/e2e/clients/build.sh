@@ -22,15 +22,12 @@ java5) sdk_build_java && with_java RemotingClient "$SDK_JAVA/lib" ;;
 java-sdk) sdk_build_java && with_java SdkClient "$SDK_JAVA/lib" ;;
 spring | spring-async) build_programs && with_java SpringClient "$E2E_BUILD/programs/lib" ;;
 go) cd "$E2E_DIR/go" && go build -buildvcs=false -o "$out" ./table ;;
-go-sdk)
-    [ "$(go env GOVERSION | cut -d. -f2)" -ge 24 ] || { skip "$1" 'it needs Go 1.24 or later' && exit 77; }
-    cd "$E2E_DIR/clients/go-sdk" && go build -buildvcs=false -o "$out" .
-    ;;
+go-sdk) cd "$E2E_DIR/clients/go-sdk" && go build -buildvcs=false -o "$out" . ;;
 go-sdk-5.1.2) cd "$E2E_DIR/clients/go-sdk" && go build -buildvcs=false -modfile v512.mod -tags v512 -o "$out" . ;;
 python-sdk) sdk_install_python ;;
 node) sdk_install_node >/dev/null ;;
 rust)
-    sdk_has_rust || { skip "$1" 'it needs cargo 1.84 or later' && exit 77; }
+    sdk_has_rust || { skip "$1" 'it needs cargo 1.100 or later' && exit 77; }
     CARGO_TERM_QUIET=true sdk_install_rust
     ;;
 esac

@@ -1,7 +1,7 @@
 # The tests with the Go client. Sourced by run.sh.
 
 build_go() {
-    command -v go >/dev/null || die "go is not installed: install Go 1.19 or later (Debian: golang-go)"
+    command -v go >/dev/null || die "go is not installed: install Go 1.27"
     (cd "$E2E_DIR/go" && go test -c -o "$E2E_WORK/go-client.test" .) >"$1" 2>&1
 }
 

@@ -46,7 +46,7 @@ sdk_run_node() { NODE_PATH=$E2E_BUILD/sdk-node/node_modules node "$E2E_DIR/sdk/n
 # Older releases of cargo choose dependencies that their compiler cannot read.
 sdk_has_rust() {
     local version
-    version=$(cargo --version 2>/dev/null) && version=${version#cargo 1.} && [ "${version%%.*}" -ge 84 ]
+    version=$(cargo --version 2>/dev/null) && version=${version#cargo 1.} && [ "${version%%.*}" -ge 100 ]
 }
 
 # In a copy, because cargo writes beside its sources.
@@ -79,7 +79,7 @@ sdk_suite() {
 part_sdk() {
     local kind=$1 dir=$E2E_WORK/sdk language installs='' languages='python node'
     [ "$kind" = crocket ] || build_java
-    if sdk_has_rust; then languages="$languages rust"; else skip 'sdk: rust' 'it needs cargo 1.84 or later'; fi
+    if sdk_has_rust; then languages="$languages rust"; else skip 'sdk: rust' 'it needs cargo 1.100 or later'; fi
     # They wait for their registries, so they go side by side with the build.
     for language in $languages; do
         "sdk_install_$language" >"$E2E_WORK/sdk-install-$language.log" 2>&1 &

@@ -1,6 +1,6 @@
 module crocket/peers
 
-go 1.26.0
+go 1.27
 
 tool github.com/nats-io/nats-server/v2
 
