@@ -3,7 +3,7 @@ FROM debian:12-slim AS build
 WORKDIR /src
 # The packages have a layer of their own, which outlasts changes of the sources.
 COPY tools/packages.sh tools/
-RUN . tools/packages.sh && need $BUILD_NEEDS make zlib curl ca node busybox tzdata
+RUN . tools/packages.sh && need $BUILD_NEEDS make zlib curl ca venv node busybox tzdata
 COPY . .
 RUN ./dev build && packaging/image/tree build/crocket build/release/generated/NOTICE /image
 # COPY gives all to root unless told otherwise.

@@ -33,7 +33,7 @@ cmd_package() {
     need $(build_needs) dpkg rpm busybox bash tzdata python python-headers ${RELEASE_KEY:+gpg} ${foreign:+arm64}
     prepare
     need_newest_openssl
-    python_tools setuptools==80.9.0 || die 'setuptools, which makes the wheel, was not installed'
+    python_tools setuptools==84.2.1 || die 'setuptools, which makes the wheel, was not installed'
     build_executable release
     builds=build/release
     # A Debian package names packages of the system that it was built on.

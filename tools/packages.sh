@@ -10,7 +10,8 @@ die() {
 BUILD_NEEDS='compiler cmake ninja pkgconf utilities libdeflate openssl xxhash zstd lz4 lua yaml nghttp2'
 
 # What is needed | how to see that it is there | its packages: Debian and Ubuntu | Fedora and RHEL | Alpine | Arch. Empty: there is none.
-# cmd:NAME a command; hdr:NAME a C header; any:A:B one of these files; py:NAME a module of Python; rt:NAME a file of clang's run-time library.
+# cmd:NAME a command; hdr:NAME a C header; any:A:B one of these files; py:NAME a module of Python; pyv:VERSION Python of at least that version;
+# rt:NAME a file of clang's run-time library.
 packages_table() {
     cat <<'END'
 compiler|cmd:cc hdr:stdio.h|gcc libc6-dev|gcc glibc-devel|gcc musl-dev linux-headers|gcc
@@ -41,12 +42,12 @@ gpg|cmd:gpg cmd:gpg-agent|gpg gpg-agent|gnupg2|gnupg|gnupg
 arm64|cmd:aarch64-linux-gnu-gcc|gcc-aarch64-linux-gnu|gcc-aarch64-linux-gnu||
 qemu|cmd:qemu-aarch64|qemu-user|qemu-user|qemu-aarch64|qemu-user
 bash|cmd:bash|bash|bash|bash|bash
-jdk|cmd:javac|default-jdk-headless|java-devel|openjdk17-jdk|jdk-openjdk
+jdk|cmd:javac|default-jdk-headless|java-devel|openjdk25-jdk|jdk-openjdk
 maven|cmd:mvn|maven|maven|maven|maven
 go|cmd:go|golang-go|golang|go|go
-python|cmd:python3 py:ensurepip|python3-venv|python3|python3|python
+venv|cmd:python3 py:ensurepip|python3-venv|python3|python3|python
+python|cmd:python3 py:ensurepip pyv:3.15|python3-venv|python3|python3|python
 python-headers|pyh:Python.h|python3-dev|python3-devel|python3-dev|python
-pyyaml|py:yaml|python3-yaml|python3-pyyaml|py3-yaml|python-yaml
 curl|cmd:curl|curl|curl|curl|curl
 git|cmd:git|git|git|git|git
 node|cmd:node cmd:npm|nodejs npm|nodejs npm|nodejs npm|nodejs npm
@@ -90,6 +91,7 @@ has() {
     hdr:*) echo "#include <${1#hdr:}>" | ${CC:-cc} -E -xc - >/dev/null 2>&1 ;;
     any:*) any_file "${1#any:}" ;;
     py:*) python3 -c "import ${1#py:}" >/dev/null 2>&1 ;;
+    pyv:*) python3 -c "import sys; sys.exit(sys.version_info < ($(say "${1#pyv:}" | tr . ,)))" >/dev/null 2>&1 ;;
     pyh:*) [ -e "$(python3 -c 'import sysconfig; print(sysconfig.get_path("include"))' 2>/dev/null)/${1#pyh:}" ] ;;
     rt:*) ls "$(clang -print-resource-dir 2>/dev/null)"/lib/*/"${1#rt:}"* >/dev/null 2>&1 ;;
     esac
@@ -189,7 +191,7 @@ provide() { [ -z "$(absent "$@")" ] || { want "$@" && [ -z "$(absent "$@")" ]; }
 
 # need NAME...: as want, but ends the script if something stays missing.
 need() {
-    provide "$@" || die "$(failed_installs || say "missing: $(absent "$@" | paste -sd ' ' -). This system's packages do not provide it: install it in another way")"
+    provide "$@" || die "$(failed_installs || say "missing: $(absent "$@" | paste -sd ' ' - | sed 's/\bpython\( \|$\)/Python 3.15\1/'). This system's packages do not provide it: install it in another way")"
 }
 
 # From Debian 13 on, promtool has a package of its own.

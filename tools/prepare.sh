@@ -11,6 +11,22 @@ build_needs() {
     is_left_out CONSOLE || say node ca
 }
 
+has_new_cmake() { { say "$CMAKE_OLDEST" && cmake --version | sed -n 's/^cmake version //p'; } | sort -cV 2>/dev/null; }
+
+# need_new_cmake: most distributions have an older one. Then the package for Python takes its place, in a folder that all checkouts share.
+need_new_cmake() {
+    CMAKE_OLDEST=$(sed -n 's/^cmake_minimum_required(VERSION \(.*\))$/\1/p' CMakeLists.txt)
+    ! has_new_cmake || return 0
+    PATH=$cache/cmake/commands:$PATH
+    hash -r
+    ! has_new_cmake || return 0
+    need venv ca
+    say "installing a newer CMake in $cache/cmake"
+    python3 -m venv --clear "$cache/cmake" && "$cache/cmake/bin/pip" install -q "cmake>=$CMAKE_OLDEST" && mkdir "$cache/cmake/commands" &&
+        ln -s ../bin/cmake ../bin/ctest "$cache/cmake/commands" || die "CMake $CMAKE_OLDEST or later is missing: install it, and run this command again"
+    hash -r
+}
+
 # lack PART TEXT
 lack() {
     part_options="$part_options -DCROCKET_$1=OFF"
@@ -25,6 +41,7 @@ prepare_available() {
     want $(build_needs)
     # shellcheck disable=SC2086
     need $BUILD_NEEDS
+    need_new_cmake
     is_left_out CONTROLLER || want_libraft ||
         lack CONTROLLER "libraft is missing, which a cluster with automatic failover (--peers, controllers) needs. Download $LIBRAFT_UPSTREAM, and run this command again with LIBRAFT_ARCHIVE=FILE"
     is_left_out CONSOLE || want_web ||

@@ -1,23 +1,18 @@
 # Bundles the console's pages (web/) into build/web/dist, which CMake takes into the executable. Sourced by ./dev after packages.sh, POSIX shell.
 
-# web_bundler: the package with esbuild's own program. That runs without Node.js, but npm leaves it out below Node.js 18 (Ubuntu 22.04, RHEL 9),
-# unless it is named.
-web_bundler() { say "@esbuild/linux-$(node -p process.arch)"; }
-
 # web_install: the libraries of web/package.json, beside a copy of the sources.
 web_install() {
     mkdir -p build/web && rm -rf build/web/src && cp -R web/. build/web && cp src/model/history.def src/model/troubles.def build/web/src/ || return 1
     if [ ! build/web/installed -nt web/package.json ]; then
-        version=$(sed -n 's/^ *"esbuild": "\(.*\)".*/\1/p' web/package.json)
         # By default npm tries for five minutes on a machine without a network.
         (cd build/web && npm install --no-package-lock --no-save --no-audit --no-fund --ignore-scripts --fetch-retries=1 --fetch-retry-mintimeout=1000 \
-            --fetch-timeout=60000 "$(web_bundler)@$version") && touch build/web/installed || return 1
+            --fetch-timeout=60000) && touch build/web/installed || return 1
     fi
 }
 
 web_bundle() {
     web_install || return 1
-    esbuild=node_modules/$(web_bundler)/bin/esbuild
+    esbuild=node_modules/.bin/esbuild
     rm -rf build/web/new && mkdir build/web/new || return 1
     (cd build/web && "$esbuild" src/main.tsx --bundle --minify --format=esm --target=es2022 --jsx=automatic \
         --jsx-import-source=preact --loader:.def=text --legal-comments=inline --outfile=new/console.js &&

@@ -28,8 +28,21 @@ jobs:
 
       - uses: actions/setup-go@v6
         with:
-          go-version: stable # the SDK for Go needs 1.24
+          go-version: "1.27"
           cache: false
+
+      - uses: actions/setup-python@v6
+        with:
+          python-version-file: .python-version
+
+      - uses: actions/setup-java@v5
+        with:
+          distribution: temurin
+          java-version: "25"
+
+      - uses: actions/setup-node@v6
+        with:
+          node-version: "26"
 
       - uses: actions/cache@v5
         with:

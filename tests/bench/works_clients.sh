@@ -7,7 +7,7 @@ works_clients() { printf '%s\n' client-one client-threads client-async client-ma
 client_program() {
     local lib
     lib=$(clib_library) || die 'libcrocket.so is not built: ./dev build makes it'
-    cc -O2 -std=gnu11 -I"$CHECKOUT/include" -I"$E2E_DIR/clib" -I"$BENCH_DIR/client" -o "$@" -L"$lib" -lcrocket "-Wl,-rpath,$lib" ||
+    cc -O2 -std=gnu23 -I"$CHECKOUT/include" -I"$E2E_DIR/clib" -I"$BENCH_DIR/client" -o "$@" -L"$lib" -lcrocket "-Wl,-rpath,$lib" ||
         die "$2 does not build"
 }
 

@@ -43,7 +43,7 @@ run_limit() {
     local dir=$BENCH_WORK/store-crocket
     # shellcheck disable=SC2046
     [ "$1" = crocket ] && wanted_any $(works_limit) || return 0
-    cc -O2 -D_GNU_SOURCE -std=gnu11 -pthread -o "$BENCH_WORK/limit" "$BENCH_DIR/peers/limit.c" || die "peers/limit.c does not build"
+    cc -O2 -D_GNU_SOURCE -std=gnu23 -pthread -o "$BENCH_WORK/limit" "$BENCH_DIR/peers/limit.c" || die "peers/limit.c does not build"
     use_memory
     start crocket "$dir" flushIntervalCommitLog=120000 # as the server that only writes never syncs
     limit limit-128 async --connections 128

@@ -17,7 +17,7 @@ clib_build() {
     lib=$(clib_library) || { say 'libcrocket.so is not built: ./dev build makes it'; return 1; }
     for program; do
         # shellcheck disable=SC2086
-        cc -std=gnu11 -Wall -Werror ${CLIB_CFLAGS:-} -I"$CHECKOUT/include" -o "$E2E_WORK/clib-$program" "$E2E_DIR/clib/$program.c" \
+        cc -std=gnu23 -Wall -Werror ${CLIB_CFLAGS:-} -I"$CHECKOUT/include" -o "$E2E_WORK/clib-$program" "$E2E_DIR/clib/$program.c" \
             -L"$lib" -lcrocket "-Wl,-rpath,$lib" || return 1
     done
 }
@@ -136,7 +136,7 @@ clib_quick_topics() {
 
 # clib_python_package FOLDER: the package as it is in the checkout, with the library that belongs to the executable.
 clib_python_package() {
-    mkdir -p "$1" && cp -r "$CHECKOUT/python/crocket" "$1" && cp "$CHECKOUT/include/crocket/crocket.h" "$1/crocket" &&
+    mkdir -p "$1" && cp -R "$CHECKOUT/python/crocket" "$1" && cp "$CHECKOUT/include/crocket/crocket.h" "$1/crocket" &&
         cp -L "$(clib_library)/libcrocket.so" "$1/crocket"
 }
 

@@ -21,7 +21,7 @@ def build_cases():
     symbols = run("nm", "-D", f"{BUILD}/libcrocket.so").stdout
     sanitize = [f"-fsanitize={kinds}" for name, kinds in dict(asan="address,undefined", tsan="thread").items() if f" U __{name}_init" in symbols]
     library = f"-L{BUILD}", "-lcrocket", f"-Wl,-rpath,{BUILD}"
-    run("cc", "-std=gnu11", f"-I{TOP}/include", *sanitize, "-o", "cases", f"{TOP}/tests/e2e/clib/cases.c", *library, seconds=300)
+    run("cc", "-std=gnu23", f"-I{TOP}/include", *sanitize, "-o", "cases", f"{TOP}/tests/e2e/clib/cases.c", *library, seconds=300)
 
 
 def start(name, **keys):

@@ -12,4 +12,4 @@ cat >"$dir/lua55.h" <<'END'
 lua_State *lua_newstate(lua_Alloc f, void *ud, unsigned seed);
 unsigned luaL_makeseed(lua_State *L);
 END
-cc -std=c17 -D_GNU_SOURCE -Werror -fsyntax-only -I"$top/src" -I/usr/include/lua5.4 -I/usr/include/lua-5.4 -include "$dir/lua55.h" "$top"/src/filter/script*.c
+cc -std=c2x -D_GNU_SOURCE -Werror -fsyntax-only -I"$top/src" -I/usr/include/lua5.4 -I/usr/include/lua-5.4 -include "$dir/lua55.h" "$top"/src/filter/script*.c
