@@ -67,6 +67,7 @@ static int is_zero(int c)
 static bool in_letter_class(unsigned char c, unsigned char letter)
 {
     static int (*const tests[26])(int) = {
+        /* NOLINTNEXTLINE(misc-redundant-expression): each row names its letter */
         ['a' - 'a'] = isalpha, ['c' - 'a'] = iscntrl,  ['d' - 'a'] = isdigit, ['g' - 'a'] = isgraph,
         ['l' - 'a'] = islower, ['p' - 'a'] = ispunct,  ['s' - 'a'] = isspace, ['u' - 'a'] = isupper,
         ['w' - 'a'] = isalnum, ['x' - 'a'] = isxdigit, ['z' - 'a'] = is_zero,

@@ -51,7 +51,7 @@ run_c() {
 }
 run_python() {
     [ -d "$work/package" ] || {
-        mkdir "$work/package" && cp -r ../python/crocket "$work/package/" &&
+        mkdir "$work/package" && cp -R ../python/crocket "$work/package/" &&
             cp ../include/crocket/crocket.h "$EXAMPLES_LIBRARY/libcrocket.so" "$work/package/crocket/"
     } || return
     # shellcheck disable=SC2086

@@ -26,7 +26,7 @@ async def watch(hosts, port, note):
         while await asyncio.sleep(1, True):
             try:
                 await asyncio.wait_for(probe(host, port), 2)
-            except (OSError, EOFError, asyncio.TimeoutError):
+            except (TimeoutError, OSError, EOFError):
                 note(host, False)
             else:
                 note(host, True)

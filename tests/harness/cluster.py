@@ -51,7 +51,7 @@ class Setup(NamedTuple):
     """What is special about a cluster."""
 
     settings: tuple[str, ...] = ()  # KEY=VALUE, for all machines
-    prepare: "Callable[[Cluster], object] | None" = None  # called before the machines start
+    prepare: Callable[[Cluster], object] | None = None  # called before the machines start
     options: tuple[str, ...] = ()  # of the tools, such as --tls-config; "{}" is the cluster's folder
     user: str = ""  # of the tools
     secret: str = ""
@@ -71,7 +71,7 @@ def version_of(crocket: str) -> str:
 class Machine(Host):
     """A machine and its server."""
 
-    def __init__(self, cluster: "Cluster", number: int) -> None:
+    def __init__(self, cluster: Cluster, number: int) -> None:
         super().__init__(number)
         self.cluster = cluster
         self.crocket = cluster.crocket
@@ -168,7 +168,7 @@ class Machine(Host):
 class Load(threading.Thread):
     """A producer and a consumer, which start again when they end."""
 
-    def __init__(self, cluster: "Cluster") -> None:
+    def __init__(self, cluster: Cluster) -> None:
         super().__init__(daemon=True)
         self.cluster = cluster
 

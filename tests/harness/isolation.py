@@ -13,13 +13,12 @@ import time
 import traceback
 from collections.abc import Callable
 from pathlib import Path
-from typing import Any, NoReturn, TypeVar
+from typing import Any, NoReturn
 
 ALONE: tuple[str, ...] = ("setpriv", "--pdeathsig", "KILL", "unshare", "--net", "--mount", "--pid", "--fork", "--kill-child", "--mount-proc")
 ALONE += ("--map-root-user",) if os.geteuid() else ()  # who is not root may be it in a user namespace
 MISSED = 75  # exit code if only a time or a rate was not as promised: see tests/harness/runner/judge
 CANNOT = 77  # exit code on a machine that does not allow that
-Result = TypeVar("Result")
 
 
 class Aborted(Exception):
@@ -57,7 +56,7 @@ def steady() -> tuple[str, ...]:
     return ()
 
 
-def isolated(function: Callable[..., Result], *arguments: Any, own_session: bool = False) -> Result:
+def isolated[Result](function: Callable[..., Result], *arguments: Any, own_session: bool = False) -> Result:
     """The function, its arguments and its result have to be picklable. own_session: Ctrl-C does not reach it."""
     with tempfile.TemporaryDirectory() as folder:
         outcome = Path(folder, "outcome")

@@ -42,7 +42,7 @@ class Server(subprocess.Popen[bytes]):
     def check(self) -> None:
         assert self.poll() is None, f"{self.name} has ended with {self.returncode}: {self.log()[-2000:]}"
 
-    def wait_until_ready(self) -> "Server":
+    def wait_until_ready(self) -> Server:
         until(lambda: self.poll() is not None or "\nready" in "\n" + self.log(), START_S, f"{self.name} starts")
         self.check()
         return self

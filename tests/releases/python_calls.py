@@ -15,7 +15,7 @@ import sys
 import threading
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import suppress
-from datetime import datetime, timedelta, timezone
+from datetime import datetime, timedelta, UTC
 from decimal import Decimal
 from fractions import Fraction
 from pathlib import Path
@@ -25,7 +25,7 @@ from crocket import Consumer, Message, Producer
 
 PATIENT = dict(sendMsgTimeout=60000)
 NUMBERS = (1, 1.5, True, "1", Decimal(1), Decimal("1.5"), Fraction(3, 2), timedelta(seconds=1), None)
-VALUES = (*NUMBERS, 0, -1, "", "text", b"bytes", bytearray(b"bytes"), ["a", "b"], {"a": "b"}, {"a": 1}, datetime(2030, 1, 1, tzinfo=timezone.utc))
+VALUES = (*NUMBERS, 0, -1, "", "text", b"bytes", bytearray(b"bytes"), ["a", "b"], {"a": "b"}, {"a": 1}, datetime(2030, 1, 1, tzinfo=UTC))
 
 
 def outcome(call, *arguments, **keywords):

@@ -45,7 +45,7 @@ def parse_options() -> argparse.Namespace:
 
 
 def build_programs(programs: Path, library: Path) -> None:
-    cc = ["cc", "-std=c17", "-D_GNU_SOURCE", "-O2", "-pthread", "-Wall"]
+    cc = ["cc", "-std=c23", "-D_GNU_SOURCE", "-O2", "-pthread", "-Wall"]
     subprocess.run([*cc, "-shared", "-fPIC", "-o", programs / callgrind.PRELOADED, HERE / "turns.c"], check=True)
     if library.exists():
         linked = [f"-I{ROOT}/include", str(library), f"-Wl,-rpath,{library.parent}"]
@@ -71,7 +71,7 @@ def count_case(name: str, options: argparse.Namespace, programs: Path) -> dict[s
     return {row: Counts.of(profile, cases.CASES[name].messages) for row, profile in profiles.items()}
 
 
-def show(row: str, now: Counts, before: "Counts | None", options: argparse.Namespace) -> None:
+def show(row: str, now: Counts, before: Counts | None, options: argparse.Namespace) -> None:
     instructions, calls = (f"{change:+.1%}" for change in table.changes(now, before)) if before else ("", "")
     print(f"{row:<22}{now.instructions:>12.0f}{instructions:>9}{now.calls:>15.4f}{calls:>9}", flush=True)
     if options.against and (options.against / f"{row}.tsv").exists():
@@ -83,7 +83,7 @@ def judge(counted: dict[str, Counts], known: dict[str, Counts], options: argpars
     """Returns the number of rows that fail."""
     failed = 0
     for row, now in counted.items():
-        changes = dict(zip(("instructions", "system calls"), table.changes(now, known[row]))) if row in known else {}
+        changes = dict(zip(("instructions", "system calls"), table.changes(now, known[row]), strict=False)) if row in known else {}
         above = [f"{change:.1%} more {what}" for what, change in changes.items() if change > ALLOWED]
         if above or not changes:
             print(f"FAIL  {row}: {' and '.join(above)} than in {options.table}" if above else f"FAIL  {row} is not in {options.table}")

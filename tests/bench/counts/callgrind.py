@@ -20,7 +20,7 @@ class Profile:
     instructions: Counter[str] = field(default_factory=Counter)  # by function, without those that it calls
     calls: Counter[str] = field(default_factory=Counter)  # by system call
 
-    def subtract(self, other: "Profile") -> None:
+    def subtract(self, other: Profile) -> None:
         self.instructions.subtract(other.instructions)
         self.calls.subtract(other.calls)
 

@@ -18,7 +18,7 @@ class Counts(NamedTuple):
     calls: float
 
     @classmethod
-    def of(cls, profile: Profile, messages: int) -> "Counts":
+    def of(cls, profile: Profile, messages: int) -> Counts:
         return cls(round(sum(profile.instructions.values()) / messages), round(sum(profile.calls.values()) / messages, 4))
 
 
@@ -45,7 +45,7 @@ def write(path: Path, rows: dict[str, Counts]) -> None:
 
 
 def changes(now: Counts, before: Counts) -> list[float]:
-    return [new / old - 1 if old else float(new > 0) for new, old in zip(now, before)]
+    return [new / old - 1 if old else float(new > 0) for new, old in zip(now, before, strict=False)]
 
 
 def write_profile(path: Path, profile: Profile, messages: int) -> None:

@@ -48,7 +48,7 @@ class Connection(frames.Connection):
 class Server:
     """Name server and broker in one process, in a temporary folder that is removed in the end."""
 
-    def __init__(self, executable: str, port: int, settings: Iterable[str] = (), master: "Server | None" = None, host: str = "127.0.0.1") -> None:
+    def __init__(self, executable: str, port: int, settings: Iterable[str] = (), master: Server | None = None, host: str = "127.0.0.1") -> None:
         """With `master` it is only a broker, which registers there."""
         self.executable, self.host = executable, host
         self.names, self.http, self.broker = port, port + 1, port + 10

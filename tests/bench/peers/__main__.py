@@ -16,7 +16,6 @@ import time
 from collections.abc import Iterator
 from dataclasses import replace
 from pathlib import Path
-from typing import Optional
 
 import cloud
 import host
@@ -95,7 +94,7 @@ class Session:
         shown = (f"{name} {report.rounded(value, 3)}" for name, value in figures.items() if value and name not in ("measured", "messages"))
         self.say(f"{label}: {', '.join(shown)}")
 
-    def save(self, contender: Contender, work: Work, linger: Optional[int], figures: Figures) -> None:
+    def save(self, contender: Contender, work: Work, linger: int | None, figures: Figures) -> None:
         self.measurements.append({"contender": contender.name, "work": work.name, "linger": linger, **figures})
         settings, measurements = self.options.set + self.options.client, report.amended(self.earlier, self.measurements)
         self.file.write_text(json.dumps({"replicas": self.setup.replicas, "settings": settings, "measurements": measurements}))
@@ -109,7 +108,7 @@ class Session:
             self.say(f"{label}: no result: {failure}")
             self.without_result.append(label)
 
-    def attempt(self, contender: Contender, work: Work, linger: Optional[int], seconds: float, phase: str) -> Optional[Figures]:
+    def attempt(self, contender: Contender, work: Work, linger: int | None, seconds: float, phase: str) -> Figures | None:
         """Returns the figures, and what disturbed them. If there are none, the other works go on."""
         label = f"{phase} {contender.name} {work.name}" + ("" if linger is None else f" linger.ms={linger}")
         probes = {"compiling": host.compiler_seconds, "stolen": host.stolen_seconds, "reclaiming": host.reclaim_seconds}
@@ -139,7 +138,7 @@ class Session:
             return True
         return False
 
-    def measure(self, contender: Contender, work: Work, linger: Optional[int], phase: str) -> None:
+    def measure(self, contender: Contender, work: Work, linger: int | None, phase: str) -> None:
         seconds = self.options.backlog_seconds if work.reads else self.options.seconds
         figures = self.attempt(contender, work, linger, seconds, phase)
         if figures and self.is_to_repeat(work, figures):

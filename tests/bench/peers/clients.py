@@ -4,7 +4,7 @@ import json
 import select
 from collections.abc import Iterable, Mapping, Sequence
 from pathlib import Path
-from typing import Optional, Protocol
+from typing import Protocol
 
 import host
 from works import Arguments, Figures
@@ -21,7 +21,7 @@ def words_of(arguments: Arguments) -> list[str]:
 class Program:
     """A process for each call."""
 
-    def __init__(self, *words: object, env: Optional[Mapping[str, str]] = None) -> None:
+    def __init__(self, *words: object, env: Mapping[str, str] | None = None) -> None:
         self.words, self.env = words, env
 
     def call(self, arguments: Arguments) -> str:
@@ -33,7 +33,7 @@ class Jvm:
 
     def __init__(self, words: Iterable[object], log: Path) -> None:
         self.words, self.log = ["java", "-Xms1g", "-Xmx1g", *words], log
-        self.process: Optional[host.Process] = None
+        self.process: host.Process | None = None
 
     def call(self, arguments: Arguments) -> str:
         process = self.process = self.process or host.spawn(self.words, self.log, piped=True)

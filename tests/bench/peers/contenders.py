@@ -4,7 +4,6 @@ import time
 from collections.abc import Callable
 from dataclasses import dataclass
 from pathlib import Path
-from typing import Optional
 
 import host
 import page_cache
@@ -21,15 +20,15 @@ SHORTEST_PASS_SECONDS = 0.5  # some clients count processor time in hundredths
 class Contender:
     name: str
     system: System
-    client: Optional[Client]  # None: crocket bench
+    client: Client | None  # None: crocket bench
     works: tuple[Work, ...]
     warm_seconds: float = 0  # of load, before it is measured
-    arguments: Optional[Callable[[], Arguments]] = None  # if not the system's address
+    arguments: Callable[[], Arguments] | None = None  # if not the system's address
 
     def works_of(self, stage: Stage) -> list[Work]:
         return [work for work in self.works if work.stage is stage]
 
-    def lingers(self, work: Work) -> tuple[Optional[int], ...]:
+    def lingers(self, work: Work) -> tuple[int | None, ...]:
         return work.lingers if isinstance(self.system, Kafka) and work.arguments and not work.reads else (None,)
 
     def prepare(self, work: Work) -> None:
@@ -42,7 +41,7 @@ class Contender:
             if work.arguments:
                 self.system.new_topic()
 
-    def measure(self, work: Work, linger: Optional[int], seconds: float) -> Figures:
+    def measure(self, work: Work, linger: int | None, seconds: float) -> Figures:
         if work is START:
             time.sleep(seconds)
             return {"start": self.system.start_ms, "memory": host.memory_mib(self.system.processes)}
@@ -70,7 +69,7 @@ class Contender:
             passes.append(self.measure(work, None, max(left, SHORTEST_PASS_SECONDS)))
         return combined(passes)
 
-    def load(self, work: Work, linger: Optional[int], seconds: float) -> Figures:
+    def load(self, work: Work, linger: int | None, seconds: float) -> Figures:
         assert self.client
         setup = self.system.setup
         arguments = {

@@ -7,7 +7,7 @@ import subprocess
 import time
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from pathlib import Path
-from typing import Any, Optional
+from typing import Any
 
 Process = subprocess.Popen[str]
 TICKS = os.sysconf("SC_CLK_TCK")
@@ -19,7 +19,7 @@ class Failure(Exception):
     """A server or client did not do what it was to do."""
 
 
-def spawn(words: Iterable[object], log: Path, env: Optional[Mapping[str, str]] = None, piped: bool = False) -> Process:
+def spawn(words: Iterable[object], log: Path, env: Mapping[str, str] | None = None, piped: bool = False) -> Process:
     """Starts a program. Its output goes to the log; if piped, only its standard error."""
     with log.open("a") as file:
         process = subprocess.Popen(
@@ -48,7 +48,7 @@ def end_all() -> None:
     end(list(_started))
 
 
-def run(words: Iterable[object], env: Optional[Mapping[str, str]] = None) -> str:
+def run(words: Iterable[object], env: Mapping[str, str] | None = None) -> str:
     """Returns the output of a program that ends by itself. crocket bench ends with 1 if a send has failed, but its figures count."""
     command = [str(word) for word in words]
     try:

@@ -58,7 +58,7 @@ class Backlog:
         self.system.evict()
         before = self.disk.reads()
         self.call("read", {**settings, "topic": ",".join(topics(work.size, work.topics)), "count": count})
-        reads, size = ((after - first) / count for after, first in zip(self.disk.reads(), before))
+        reads, size = ((after - first) / count for after, first in zip(self.disk.reads(), before, strict=False))
         if size < work.size:
             raise host.Failure(f"only {size:.0f} bytes of each message came from the disk")
         return {"rate": cloud.allowed_rate(reads, size), "reads": reads, "bytes": size}

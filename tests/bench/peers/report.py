@@ -8,7 +8,7 @@ import statistics
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass
 from pathlib import Path
-from typing import Any, Optional
+from typing import Any
 
 from works import CONSUMING, INTERLEAVED, SENDING, WORKS, Stage, Work
 
@@ -291,7 +291,7 @@ def update_manual(results: Results, replicas: int, checkout: Path) -> None:
 
 
 # Work, figure, ours, theirs, and how many times better ours is to be. None: the figure itself is to be at most that.
-AIMS: dict[int, list[tuple[str, str, str, Optional[str], float]]] = {
+AIMS: dict[int, list[tuple[str, str, str, str | None, float]]] = {
     3: [
         ("window", "rate", "crocket", "kafka", 1.5),
         ("many", "rate", "crocket", "kafka", 5),

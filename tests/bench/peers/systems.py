@@ -131,7 +131,7 @@ class Remoting(System):
     def __init__(self, setup: Setup) -> None:
         super().__init__(setup)
         self.hosts = [f"127.0.0.{i + 1}" for i in range(setup.replicas)]
-        self.namesrv = ";".join(f"{ip}:{port}" for ip, port in zip(self.hosts, self.ports))
+        self.namesrv = ";".join(f"{ip}:{port}" for ip, port in zip(self.hosts, self.ports, strict=False))
         self.broker_port = self.ports[0] + 20
         self.masters: list[str] = []
 
@@ -358,7 +358,7 @@ class Kafka(System):
             file.write_text("".join(f"{name}={value}\n" for name, value in self.settings(i).items()))
             host.run(["java", "-XX:TieredStopAtLevel=1", *self.class_path, "kafka.tools.StorageTool", "format", "-t", "Y3JvY2tldC1iZW5jaG1hcg", "-c", file])
         self.client.call({"kind": "load"})
-        for port, file in zip(self.ports, files):
+        for port, file in zip(self.ports, files, strict=False):
             self.spawn(["java", *self.JVM.split(), *self.class_path, "kafka.Kafka", file], [port, port + 1])
         for port in self.ports:
             self.await_port(port)

@@ -36,11 +36,11 @@ def compared_cells(checkout):
         for row in rows:
             if row[1].startswith("**"):
                 ours = row
-            for unit, mine, theirs in zip(head[2:], ours[2:], row[2:]):
+            for unit, mine, theirs in zip(head[2:], ours[2:], row[2:], strict=False):
                 yield (replicas, ours[0], unit, row[1].strip("*").split(", `")[0]), mine, theirs
     head, *rows = tables["Empty server"]
     for row in rows:
-        for name, theirs in zip(head[2:], row[2:]):
+        for name, theirs in zip(head[2:], row[2:], strict=False):
             yield (1, "start", row[0], name), row[1], theirs
 
 

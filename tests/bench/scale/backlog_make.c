@@ -201,9 +201,10 @@ void backlog_want(struct backlog *w, int64_t queue, int64_t position)
         return;
     if (w->n_wanted == w->cap_wanted) {
         w->cap_wanted = w->cap_wanted ? w->cap_wanted * 2 : 65536;
-        w->wanted = realloc(w->wanted, w->cap_wanted * sizeof *w->wanted);
-        if (w->wanted == NULL)
+        void *larger = realloc(w->wanted, w->cap_wanted * sizeof *w->wanted);
+        if (larger == NULL)
             die("out of memory");
+        w->wanted = larger;
     }
     w->wanted[w->n_wanted++] = (struct place){queue, position};
 }

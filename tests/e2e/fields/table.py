@@ -34,7 +34,7 @@ SEND = {
     "batch": "false",
     "maxReconsumeTimes": "16",
 }
-SHORT_NAMES = dict(zip(SEND, "abcdefghijkml"))
+SHORT_NAMES = dict(zip(SEND, "abcdefghijkml", strict=False))
 
 PULL = {
     "consumerGroup": "{group}",

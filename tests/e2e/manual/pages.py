@@ -101,7 +101,7 @@ def run(page: str, work: Path) -> bool:
         return False
     user = [] if os.getuid() == 0 else ["-r"]
     world = ["unshare", *user, "-n", "-m", "-p", "-f", "--kill-child", "sh", str(Path(__file__).parent / "world.sh")]
-    result = subprocess.run([*world, str(root), str(TOP), sys.base_prefix, "/begin"], stdin=subprocess.DEVNULL, timeout=900)
+    result = subprocess.run([*world, str(root), str(TOP), os.path.realpath(sys.base_prefix), "/begin"], stdin=subprocess.DEVNULL, timeout=900)
     print(f"{sum(map(bool, lines))} lines with commands")
     if result.returncode != 0 or not (root / "ended").exists():
         return False

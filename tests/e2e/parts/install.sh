@@ -109,7 +109,7 @@ part_install() {
     # Without optimisation, which takes most of the time of a build; ./dev makes the other one. What "./dev prepare" makes has been made for this checkout.
     install_check 'git clone' git clone -q "$CHECKOUT" "$install_dir/src" &&
         install_check 'cmake names what is missing' cmake_names_the_missing &&
-        mkdir "$install_dir/src/build" && cp -r "$CHECKOUT/build/raft" "$CHECKOUT/build/web" "$install_dir/src/build/" &&
+        mkdir "$install_dir/src/build" && cp -R "$CHECKOUT/build/raft" "$CHECKOUT/build/web" "$install_dir/src/build/" &&
         install_check 'cmake' cmake -S "$install_dir/src" -B "$tree" -DCMAKE_INSTALL_PREFIX=/usr \
             -DCMAKE_BUILD_TYPE=None -DCROCKET_SHARED_LIBS=ON -DCMAKE_RULE_MESSAGES=OFF &&
         install_check 'build' cmake --build "$tree" -j "$(getconf _NPROCESSORS_ONLN)" &&

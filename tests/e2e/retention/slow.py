@@ -64,10 +64,10 @@ def check(log: str, seconds: str) -> None:
     with open(log, encoding="utf-8") as file:
         got = [[int(word) for word in line.replace(":", " ").split()[1:]] for line in file if line.startswith("got ")]
     retention_ms = int(seconds) * 1000
-    pause = max(after[0] - before[0] for before, after in zip(got, got[1:]))
+    pause = max(after[0] - before[0] for before, after in zip(got, got[1:], strict=False))
     oldest = max(at - sent for at, _, sent in got)
     numbers = sorted({number for _, number, _ in got})
-    passed = [(before, after) for before, after in zip(numbers, numbers[1:]) if after > before + 1]
+    passed = [(before, after) for before, after in zip(numbers, numbers[1:], strict=False) if after > before + 1]
     taken = {number: at - sent for at, number, sent in got}
     print(f"{len(got)} messages, {len(passed)} floors passed, longest pause {pause} ms, oldest {oldest} ms")
     assert pause < PAUSE_MS, "it has paused"

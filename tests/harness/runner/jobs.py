@@ -10,7 +10,7 @@ import os
 import subprocess
 import sys
 from dataclasses import dataclass
-from datetime import datetime, timezone
+from datetime import datetime, UTC
 from pathlib import Path
 
 TESTS = Path(__file__).resolve().parents[2]
@@ -99,7 +99,7 @@ def incomplete(notes: Path) -> set[str]:
 
 def record(names: list[str], known: set[str], commit: str, ended: Path, notes: Path) -> None:
     rows = {name: row for name, row in read_table().items() if name in known}
-    now = datetime.now(timezone.utc).strftime("%Y-%m-%dT%H:%M")
+    now = datetime.now(UTC).strftime("%Y-%m-%dT%H:%M")
     left_out = incomplete(notes)
     outcomes = {name: rest for name, *rest in map(str.split, ended.read_text().splitlines())}
     for name in names:

@@ -2,7 +2,7 @@
 # Sourced by ./dev, whose functions it uses.
 # shellcheck shell=sh disable=SC2034,SC2154,SC2046,SC2086
 
-TEST_NEEDS='cmocka python pyyaml bash git curl ip nft procps setarch c++ certificates mkfs'
+TEST_NEEDS='cmocka python bash git curl ip nft procps setarch c++ certificates mkfs'
 E2E_NEEDS='bash jdk maven go python python-headers node make curl git ca pkgconf dpkg procps'
 E2E_WANTS='ip nft arping busybox tzdata umoci nginx chromium'
 
@@ -22,7 +22,11 @@ part_needs() {
     can_run "$part" "$@" || { chosen=$(say "$chosen" | grep -vE "$pattern"); return 1; }
 }
 
+# want_pyyaml: for program/openapi. A distribution's package would serve only the distribution's own Python.
+want_pyyaml() { [ -d build/python-packages/yaml ] || python3 -m pip install -q --target build/python-packages pyyaml==6.0.5; }
+
 install_for_chosen() {
+    ! any_chosen '^program/openapi$' || want_pyyaml
     part_needs cluster "$WITH_SCENARIO" python ip nft setarch
     part_needs fuzzing ^fuzzing/ clang fuzzer
     part_needs kubernetes ^kubernetes/ iptables busybox tzdata

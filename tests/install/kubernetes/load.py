@@ -62,7 +62,7 @@ class Client:
 
     def summary(self, since: float) -> str:
         sent, failed = self.times(True, since), self.times(False, since)
-        pauses = [later - earlier for earlier, later in zip([since, *sent], [*sent, time.monotonic()])]
+        pauses = [later - earlier for earlier, later in zip([since, *sent], [*sent, time.monotonic()], strict=False)]
         last_failure = f", the last after {failed[-1] - since:.0f} s" if failed else ""
         unfinished = " and not over" if pauses[-1] == max(pauses) else ""
         return f"{len(sent)} sent, {len(failed)} failed{last_failure}; longest pause {max(pauses):.1f} s{unfinished}"

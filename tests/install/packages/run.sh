@@ -38,7 +38,7 @@ new_system() {
     rm -rf "$dir/changes"
     mkdir -p "$system" "$dir/changes/upper" "$dir/changes/work"
     mount -t overlay -o "lowerdir=/,upperdir=$dir/changes/upper,workdir=$dir/changes/work" packages "$system" &&
-        mount --bind /dev "$system/dev" && mount -t proc proc "$system/proc" && rm -rf "$system/srv" && cp -r "$folder" "$system/srv"
+        mount --bind /dev "$system/dev" && mount -t proc proc "$system/proc" && rm -rf "${system:?}/srv" && cp -R "$folder" "$system/srv"
 }
 inside() { chroot "$system" "$@"; }
 fails_with() {
@@ -85,7 +85,7 @@ use() {
 
 # As examples/README.md says.
 an_example_runs() {
-    inside sh -ec 'cp -r /usr/share/doc/crocket/examples /tmp; cd /tmp/examples; sh topics.sh
+    inside sh -ec 'cp -R /usr/share/doc/crocket/examples /tmp; cd /tmp/examples; sh topics.sh
         cd c; cc order.c $(pkg-config --cflags --libs crocket) -o order; ./order' | grep 'order-1 shipped'
 }
 
@@ -159,7 +159,7 @@ with_apt() {
     sed -i 's/^Version: .*/Version: 99/' "$system"/srv/dists/stable/main/*/Packages
     rm "$system"/srv/dists/stable/main/*/Packages.gz
     check 'apt: refuses lists that somebody has changed' fails_with 'Hash Sum mismatch\|unexpected size' apt update
-    cp -r "$folder/dists" "$system/srv/"
+    cp -R "$folder/dists" "$system/srv/"
     check 'apt: accepts the repository' apt -o APT::Update::Error-Mode=any update
     check 'apt: installs the package' apt install crocket
     check 'apt: all files are as packaged' inside dpkg --verify crocket

@@ -51,7 +51,10 @@ make_system() {
     unshare -m debootstrap --variant=minbase --include=sudo,git,ca-certificates "$suite" "$system" ${mirror:+"$mirror"} || return
     cp /etc/hosts /etc/resolv.conf "$system/etc/" || return
     apt-config dump 2>/dev/null | grep -i '^Acquire::https*::Proxy ' >"$system/etc/apt/apt.conf.d/proxy"
-    [ ! -d /usr/local/share/ca-certificates ] || cp -rL /usr/local/share/ca-certificates "$system/usr/local/share/" || return
+    [ ! -d /usr/local/share/ca-certificates ] || cp -RL /usr/local/share/ca-certificates "$system/usr/local/share/" || return
+    # Debian's Python is too old, so the system gets this machine's, as its user would install one.
+    python=$(python3 -c 'import os, sys; print(os.path.realpath(sys.base_prefix))') && [ "$python" != /usr ] || return
+    mkdir -p "$system$python" && cp -a "$python/." "$system$python" && ln -s "$python/bin/python3" "$system/usr/local/bin/" || return
     # Its packages must not start services in this machine's network.
     printf '#!/bin/sh\nexit 101\n' >"$system/usr/sbin/policy-rc.d" && chmod 755 "$system/usr/sbin/policy-rc.d" || return
     echo 'user ALL=(ALL) NOPASSWD: ALL' >"$system/etc/sudoers.d/user"

@@ -14,6 +14,7 @@
 #include "server/cluster/history.h"
 #include "server/cluster/operators.h"
 
+#include <errno.h>
 #include <inttypes.h>
 #include <signal.h>
 #include <string.h>
@@ -31,7 +32,8 @@ static int compare(struct clients *c, struct operators *o, struct history_counts
 {
     if (clients_read_all(c, COPY_MS, err))
         return -1;
-    rewind(c->history);
+    if (fseek(c->history, 0, SEEK_SET))
+        return err_set(err, errno, "the history cannot be read again");
     return history_check(c->history, n, err) || operators_check(o, TABLES_MS, err) ? -1 : 0;
 }
 

@@ -30,7 +30,7 @@ make_bridge()
 hosts = first, second, third = [Host(number) for number in (1, 2, 3)]
 os.environ["NAMESRV_ADDR"] = ";".join(f"{host.address}:9876" for host in hosts)
 disks = [Disk(os.path.abspath(str(host.number)), "") for host in hosts]
-for host, disk in zip(hosts, disks):
+for host, disk in zip(hosts, disks, strict=False):
     disk.make_in_memory("200m")
     command = f"server --peers {os.environ['NAMESRV_ADDR'].replace(';', ',')} --data {disk.folder}"
     servers.spawn(host.number, command, inside=host.inside, mappedFileSizeCommitLog=1048576, slowMasterStepsAside=False)

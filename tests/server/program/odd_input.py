@@ -114,7 +114,7 @@ def secrets_are_not_shown():
 
 def clients_cannot_write_to_a_terminal():
     clients = [Client() for _ in range(3)]
-    for client, name, expression in zip(clients, "aab", ("x", "y", "z")):
+    for client, name, expression in zip(clients, "aab", ("x", "y", "z"), strict=False):
         client.ask(34, {}, heartbeat(name + ESCAPES, expression=expression + ESCAPES))
     clients[0].ask(310, send_fields("T", frames.properties_text({"UNIQ_KEY": "id" + ESCAPES, "name" + ESCAPES: ESCAPES})), b"x")
     as_admin("updateTopic", "-b", BROKER, "-t", "copy", "-a", "+mirror.role=copy")

@@ -9,6 +9,7 @@ to have come. What the server takes beyond the document is found by trying every
 import contextlib
 import itertools
 import re
+import sys
 import time
 from pathlib import Path
 
@@ -23,12 +24,13 @@ from server.tenants.checks import add_user, run_checks, send_fields
 from server.tenants.clients import PATIENCE_S, Remoting
 from server.tenants.tenant import CREATE_GROUP, CREATE_TOPIC, encoded
 
+ROOT = Path(__file__).resolve().parents[3]
+sys.path.append(str(ROOT / "build/python-packages"))
 try:
     import yaml
 except ImportError:
-    skip("it needs PyYAML")
+    skip("it needs PyYAML, which ./dev test installs")
 
-ROOT = Path(__file__).resolve().parents[3]
 DOCUMENT = yaml.safe_load((ROOT / "docs/http.yml").read_text())
 SOURCE = "\n".join(path.read_text() for path in sorted(ROOT.glob("src/serve/http/*.[ch]")))
 LITERALS = set(re.findall(r'"((?:[^"\\\n]|\\.)*)"', re.sub(r"#include.*", "", SOURCE)))
@@ -163,7 +165,7 @@ def examples_and_members_of_a_message_are_taken():
     assert {name for message in sent for name in message} == set(MESSAGE["properties"])
     sent = [message for message in sent if not {"delay", "deliverAt"} & set(message)]
     got = take(topic, len(sent), ns="red")
-    assert all(one.items() <= other.items() for one, other in zip(sent, got)), got
+    assert all(one.items() <= other.items() for one, other in zip(sent, got, strict=False)), got
     results = expect(change.call(topic, dict(handles=[message["handle"] for message in got]), ns="red"), 200).json()["results"]
     expect(acknowledge.call(topic, dict(handles=[result["handle"] for result in results]), ns="red"), 204)
 

@@ -413,7 +413,7 @@ def mistakes():
 
 
 def help_and_completion():
-    for kind, rules in zip(("topic", "group"), (SOURCES / "model/attribute_rules.c").read_text().split("of_groups[] =")):
+    for kind, rules in zip(("topic", "group"), (SOURCES / "model/attribute_rules.c").read_text().split("of_groups[] ="), strict=False):
         names = re.findall(r'\{\.name = "([\w.]+)"', rules)
         names += ["reserve.time", "expire.after"] if kind == "topic" else [f"lane.{name}" for name in ("of", "property", "value", "percent", "idle")]
         text = crocket(f"help set {kind}").stdout

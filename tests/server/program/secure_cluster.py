@@ -31,7 +31,8 @@ trap '{ export -p; umask -p; echo "cd $PWD"; } >~/.terminal' EXIT
 """
 REPORTS = {name: value for name, value in os.environ.items() if name == "CROCKET_CRASH_LOG" or name.endswith("SAN_OPTIONS")}
 REPORTS["TSAN_OPTIONS"] = REPORTS.get("TSAN_OPTIONS", "") + " suppressions=/tsan.supp"  # the machines do not see the checkout
-ENVIRONMENT = REPORTS | dict(HOME="/home/user", TERM="xterm", NO_COLOR="1", PATH=f"/stand_ins:{sys.base_prefix}/bin:/usr/bin:/usr/sbin")
+PYTHON = os.path.realpath(sys.base_prefix)
+ENVIRONMENT = REPORTS | dict(HOME="/home/user", TERM="xterm", NO_COLOR="1", PATH=f"/stand_ins:{PYTHON}/bin:/usr/bin:/usr/sbin")
 CURL = "curl -fsS --http1.1 --cacert certs/ca.pem"
 CLOSED = r"curl: \((35|52|55|56)\)"  # by the server, without a response
 
@@ -76,7 +77,7 @@ class Machine:
         shutil.copytree(Path(__file__).parent / "support/stand_ins", self.root / "stand_ins")
         put(TOP / "tests/tsan.supp", self.root / "tsan.supp")
         reports = [os.path.dirname(REPORTS["CROCKET_CRASH_LOG"])] if "CROCKET_CRASH_LOG" in REPORTS else []
-        for folder in "/proc", sys.base_prefix, *reports:
+        for folder in "/proc", PYTHON, *reports:
             if not os.path.exists(f"{self.root}{folder}"):
                 bind(folder, self.root / folder[1:])
         self.home = Path("machines/homes", self.address)

@@ -138,7 +138,7 @@ class Remoting(Client):
         numbers = range(connection.number + 1, connection.number + 1 + len(requests))
         self.write(connection, b"".join(connection.frame(r.code, f | name, b) for r, f, b in requests), wait_for_proxy)
         heads = [receive(number)[0] for number in numbers]
-        self.note([Response(r[0], broker, head["code"], head.get("remark") or "") for r, head in zip(requests, heads)])
+        self.note([Response(r[0], broker, head["code"], head.get("remark") or "") for r, head in zip(requests, heads, strict=False)])
         return heads[-1].get("extFields") or {}, answers[numbers[-1]][1]
 
     def find_route(self):
@@ -242,7 +242,7 @@ class Grpc(Client):
         while channel.open:
             channel.read()
         answers = [channel.responses(stream) for stream in streams]
-        self.note([self.response(call[0], messages) for call, messages in zip(calls, answers)])
+        self.note([self.response(call[0], messages) for call, messages in zip(calls, answers, strict=False)])
         return answers[-1]
 
     def find_route(self):
@@ -322,11 +322,11 @@ class Http(Client, http_api.Calls):
         calls = [(codes.SEND, "POST", http_api.target(BALLAST), {"body": "x"})] * self.burst + [(request, method, path, body)]
         connections = [self.connection(number) for number in reversed(range(len(calls)))]
         with self.cluster.servers["first"].suspended() if self.burst else contextlib.nullcontext():
-            for connection, (_, *call) in zip(connections, calls):
+            for connection, (_, *call) in zip(connections, calls, strict=False):
                 connection.begin(*call)
         answers = [connection.response() for connection in connections]
         results = [(200, "") if answer.status < 300 else (answer.status, answer.error()[1]) for answer in answers]
-        self.note([Response(call[0], self.broker, *result) for call, result in zip(calls, results)])
+        self.note([Response(call[0], self.broker, *result) for call, result in zip(calls, results, strict=False)])
         return answers[-1]
 
     def find_route(self):

@@ -60,7 +60,7 @@ class Judge:
     def state(self):
         questions = list(self.questions())
         state = {}
-        for (what, code, _, _), (head, body) in zip(questions, self.admin.call_all([question[1:] for question in questions])):
+        for (what, code, _, _), (head, body) in zip(questions, self.admin.call_all([question[1:] for question in questions]), strict=False):
             if code in (MODES, TIMER_METRICS):  # of all tenants
                 body = b" ".join(re.findall(rb'"bank[^}]*}', body))
             state[what] = head["code"], head.get("extFields"), MOVING.sub(b"", body)

@@ -134,7 +134,7 @@ class Sweep:
             header = {"bname": "broker-a", "bornTime": now_ms()} | {key: value for key, value in values.items() if isinstance(key, str)}
             requests.append((int(row.code), header | changed, self.body(row, fields, values)))
         responses = connection.call_all(requests)
-        for (what, _, foreign), (head, body) in zip(cases, responses):
+        for (what, _, foreign), (head, body) in zip(cases, responses, strict=False):
             got = json.dumps(head).encode() + body
             self.verdict(f"{row.name} at the {place}, {what}", row, foreign, head["code"], b"has no permission" in got, got)
         if row.is_for_tenants() and any(head["code"] != NOT_SUPPORTED for head, _ in responses):

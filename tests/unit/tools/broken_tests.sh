@@ -9,7 +9,7 @@ root=$(mktemp -d)
 trap 'rm -rf "$root"' EXIT
 cd "$root" || exit 2
 mkdir -p tests/e2e/parts tests/harness build/dev cases tries
-cp -r "$tests/harness/runner" tests/harness && cp "$tests"/e2e/*.sh tests/e2e
+cp -R "$tests/harness/runner" tests/harness && cp "$tests"/e2e/*.sh tests/e2e
 printf '%s: for a known reason\n' expected 'expected: expected' >tests/harness/runner/expected_skips.txt
 export CROCKET="$1" CROCKET_E2E_BUILD="$root/build/e2e"
 . "$tests/../tools/packages.sh"

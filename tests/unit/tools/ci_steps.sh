@@ -10,7 +10,7 @@ trap 'rm -rf "$dir"' EXIT
 cd "$dir" || exit 2
 
 # The real gate, whose steps only say that they ran.
-cp -r "$top/.ci" .
+cp -R "$top/.ci" .
 cat >dev <<END
 #!/bin/sh
 . "$top/tools/packages.sh"

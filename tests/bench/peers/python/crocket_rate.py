@@ -2,7 +2,7 @@
 
 import os
 from concurrent.futures import Future
-from typing import Any, Optional
+from typing import Any
 
 from measure import ARGUMENTS, BODY, FETCHED, TOPIC, Counts, main
 
@@ -25,7 +25,7 @@ def send(counts: Counts) -> None:
 
 
 def produce(counts: Counts) -> None:
-    def done(error: Optional[crocket.SendError]) -> None:
+    def done(error: crocket.SendError | None) -> None:
         if error:
             counts.fail(error)
         else:

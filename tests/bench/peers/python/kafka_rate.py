@@ -1,7 +1,6 @@
 """The same as crocket_rate.py with confluent-kafka. More arguments: address=HOST:PORT,... linger=MS."""
 
 import uuid
-from typing import Optional
 
 from confluent_kafka import Consumer, KafkaError, Message, Producer
 from measure import ARGUMENTS, BODY, FETCHED, TOPIC, Counts, main
@@ -10,7 +9,7 @@ SERVERS = {"bootstrap.servers": ARGUMENTS["address"]}
 
 
 def send(counts: Counts) -> None:
-    def done(error: Optional[KafkaError], message: Message) -> None:
+    def done(error: KafkaError | None, message: Message) -> None:
         if error:
             counts.fail(error)
         else:

@@ -56,7 +56,7 @@ def measure(counts: Counts) -> NoReturn:
     wait_for(counts, int(ARGUMENTS.get("warm", 100_000)), float(ARGUMENTS.get("patience", 60)))
     before = so_far()
     wait_for(counts, counts.messages + float(ARGUMENTS.get("count", "inf")), float(ARGUMENTS.get("seconds", 5)))
-    servers, own, seconds, messages, failed = (after - first for after, first in zip(so_far(), before))
+    servers, own, seconds, messages, failed = (after - first for after, first in zip(so_far(), before, strict=False))
     if not messages:
         end("no message in time", 1)
     line = {

@@ -11,7 +11,7 @@ import sys
 import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
-from typing import Callable, Optional
+from collections.abc import Callable
 
 from rocketmq import (ClientConfiguration, ConsumeResult, Credentials, FilterExpression, Message, MessageListener, Producer, PushConsumer,
                       SimpleConsumer, TransactionChecker, TransactionResolution)
@@ -25,7 +25,7 @@ def configuration(address: str = os.environ["CROCKET_E2E_GRPC"]) -> ClientConfig
     return ClientConfiguration(address, Credentials(), request_timeout=15)
 
 
-def message(topic: str, body: str, tag: Optional[str] = None) -> Message:
+def message(topic: str, body: str, tag: str | None = None) -> Message:
     created = Message()
     created.topic = topic
     created.body = body.encode()
@@ -39,7 +39,7 @@ def expect(expected: object, actual: object) -> None:
         raise AssertionError(f"expected {expected}, not {actual}")
 
 
-def receive(topic: str, group: str, count: int, expression: Optional[FilterExpression] = None) -> list[Message]:
+def receive(topic: str, group: str, count: int, expression: FilterExpression | None = None) -> list[Message]:
     """Receives and acknowledges that many with a simple consumer."""
     consumer = SimpleConsumer(configuration(), group, {topic: expression or FilterExpression()}, await_duration=5)
     consumer.startup()
@@ -69,7 +69,7 @@ class Collector(MessageListener):
     """Keeps what a push consumer gets, by message group, until there are enough."""
 
     def __init__(self, count: int) -> None:
-        self.got: dict[Optional[str], list[str]] = {}
+        self.got: dict[str | None, list[str]] = {}
         self.missing = count
         self.changed = threading.Condition()
 
@@ -80,7 +80,7 @@ class Collector(MessageListener):
             self.changed.notify_all()
         return ConsumeResult.SUCCESS
 
-    def collect(self, topic: str, group: str, tag: str) -> dict[Optional[str], list[str]]:
+    def collect(self, topic: str, group: str, tag: str) -> dict[str | None, list[str]]:
         consumer = PushConsumer(configuration(), group, self, {topic: FilterExpression(tag)})
         consumer.startup()
         with self.changed:
@@ -233,7 +233,7 @@ def broken_connection(producer: Producer) -> None:
     relay = Relay()
     listeners = [Slow(), Slow()]
     consumers = [PushConsumer(configuration(address), "python_break", listener, {"python_normal": FilterExpression("break")})
-                 for address, listener in zip((relay.address, os.environ["CROCKET_E2E_GRPC"]), listeners)]
+                 for address, listener in zip((relay.address, os.environ["CROCKET_E2E_GRPC"]), listeners, strict=False)]
     consumers[0].startup()
     producer.send(message("python_normal", "once", "break"))
     if not listeners[0].begun.wait(PATIENCE_S):
