@@ -12,6 +12,8 @@
 
   <properties>
     <java.version>25</java.version>
+    <!-- With Netty 4.2, which Spring Boot 4 brings, RocketMQ's client cannot connect with TLS. -->
+    <netty.version>4.1.141.Final</netty.version>
   </properties>
 
   <dependencies>

@@ -23,8 +23,9 @@ examples_run() {
 # examples_jars FOLDER NAME: the libraries of its pom.xml
 examples_jars() {
     local pom=$CHECKOUT/examples/$1/pom.xml
-    make_once "$E2E_BUILD/$2" "$pom" mvn -B -q -ntp -f "$pom" dependency:copy-dependencies -DoutputDirectory="$E2E_BUILD/$2"
+    make_once "$E2E_BUILD/$2" "$pom" examples_copy_jars "$pom" "$E2E_BUILD/$2"
 }
+examples_copy_jars() { rm -f "$2"/*.jar && mvn -B -q -ntp -f "$1" dependency:copy-dependencies -DoutputDirectory="$2"; }
 examples_java() { examples_jars java examples-java; }
 
 examples_go() { mkdir -p "$E2E_WORK/go" && (cd "$CHECKOUT/examples/go" && go build -o "$E2E_WORK/go/" ./...); }
