@@ -65,7 +65,7 @@ step_pip() {
     ./dev prepare
     install python
     python3 -m venv --clear ../venv
-    ../venv/bin/pip install ./python
+    PATH=$HOME/.cache/crocket/cmake/commands:$PATH ../venv/bin/pip install ./python # Debian's CMake is too old
     ../venv/bin/python -c 'import crocket; crocket.Producer().close()'
 }
 
