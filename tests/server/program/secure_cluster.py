@@ -31,7 +31,9 @@ trap '{ export -p; umask -p; echo "cd $PWD"; } >~/.terminal' EXIT
 """
 REPORTS = {name: value for name, value in os.environ.items() if name == "CROCKET_CRASH_LOG" or name.endswith("SAN_OPTIONS")}
 REPORTS["TSAN_OPTIONS"] = REPORTS.get("TSAN_OPTIONS", "") + " suppressions=/tsan.supp"  # the machines do not see the checkout
+# Python and the compiler's libraries may be outside of /usr.
 PYTHON = os.path.realpath(sys.base_prefix)
+SANITIZERS = re.findall(r"/\S*san\.so\S*", run("ldd", str(BUILD / "libcrocket.so"), check=False).stdout)
 ENVIRONMENT = REPORTS | dict(HOME="/home/user", TERM="xterm", NO_COLOR="1", PATH=f"/stand_ins:{PYTHON}/bin:/usr/bin:/usr/sbin")
 CURL = "curl -fsS --http1.1 --cacert certs/ca.pem"
 CLOSED = r"curl: \((35|52|55|56)\)"  # by the server, without a response
@@ -77,7 +79,7 @@ class Machine:
         shutil.copytree(Path(__file__).parent / "support/stand_ins", self.root / "stand_ins")
         put(TOP / "tests/tsan.supp", self.root / "tsan.supp")
         reports = [os.path.dirname(REPORTS["CROCKET_CRASH_LOG"])] if "CROCKET_CRASH_LOG" in REPORTS else []
-        for folder in "/proc", PYTHON, *reports:
+        for folder in "/proc", PYTHON, *map(os.path.dirname, SANITIZERS), *reports:
             if not os.path.exists(f"{self.root}{folder}"):
                 bind(folder, self.root / folder[1:])
         self.home = Path("machines/homes", self.address)
@@ -137,8 +139,7 @@ def python_command(program):
     shutil.copytree(TOP / "python/crocket", folder, dirs_exist_ok=True)
     for file in TOP / "include/crocket/crocket.h", BUILD / "libcrocket.so":
         shutil.copy(file, folder)
-    sanitizer = " ".join(re.findall(r"/\S*san\.so\S*", run("ldd", str(BUILD / "libcrocket.so")).stdout))
-    return f"PYTHONPATH=/python LD_PRELOAD='{sanitizer}' ASAN_OPTIONS=detect_leaks=0 python3 - <<'END'\n{program}END"
+    return f"PYTHONPATH=/python LD_PRELOAD='{' '.join(SANITIZERS)}' ASAN_OPTIONS=detect_leaks=0 python3 - <<'END'\n{program}END"
 
 
 def outline(text):
