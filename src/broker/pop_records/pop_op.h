@@ -118,6 +118,7 @@ struct pop_op {
     int64_t free_at;      /* when to run again even if nothing arrives; INT64_MAX: never */
     bool advanced;        /* the group's offset has moved because its filter refuses messages */
     bool start_is_unsafe; /* it has passed a queue because of start_records.h */
+    bool awaits_start;    /* the same, or because the queue's first offset is not decided yet */
     int32_t revive_queue;
     uint32_t count, part_count, done;
     enum put_status failure;

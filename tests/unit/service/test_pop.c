@@ -946,6 +946,22 @@ static void a_retry_keeps_its_priority(void **state)
     expect_retries_by_priority("%RETRY%G_T");
 }
 
+static void priorities_hold_while_a_first_offset_is_stored(void **state)
+{
+    bare_stop();
+    bare_start((const char *const[]){"flushDiskType", "SYNC_FLUSH", "syncFlushTimeout", "600000", NULL});
+    struct topic *t = topic_of_queues(3, "PRIORITY");
+    put_in(t, 0, "low");
+    put_in(t, 2, "high");
+    assert_true(store_wait_flushed(bare.b->store, store_log_end(bare.b->store)));
+    offset_commit(bare.b->offsets, STR_LIT("G"), STR_LIT("T"), 0, 0);
+    struct popper p = popper(1, PATIENCE_MS, PATIENCE_MS);
+    p.args.init_mode = POP_FROM_MAX; /* the topic's first group begins at its oldest messages all the same */
+    on_loop(start, &p);
+    TURN_UNTIL(p.done);
+    assert_string_equal(p.bodies, "high ");
+}
+
 static void a_pop_takes_nothing_after_its_consumer_has_signed_off(void **state)
 {
     struct topic *t = bare_topic("T");
@@ -1344,6 +1360,7 @@ int main(void)
         TEST(each_waiting_pop_gets_its_message),
         TEST(a_master_that_resigns_ends_the_pops_that_wait),
         TEST(a_retry_keeps_its_priority),
+        TEST(priorities_hold_while_a_first_offset_is_stored),
         TEST(a_pop_takes_nothing_after_its_consumer_has_signed_off),
         TEST(priorities_hold_for_a_backlog_on_disk),
         TEST(urgent_messages_come_first),
