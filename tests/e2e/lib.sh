@@ -213,7 +213,7 @@ make_once() {
 maven_build() {
     local home=$1 project=$2
     shift 2
-    command -v mvn >/dev/null || die "mvn is not installed: install a JDK 25 and Maven (Debian: default-jdk-headless maven)"
+    command -v mvn >/dev/null || die "mvn is not installed: install a JDK 25 and Maven 3.10"
     say "building $project for ${home##*/} (log: $home.log)"
     rm -rf "${home:?}/lib" # it may have another release's
     mvn -B -q -ntp -f "$E2E_DIR/$project/pom.xml" -De2e.build="$home" "$@" test-compile dependency:copy-dependencies \
