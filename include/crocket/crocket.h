@@ -324,7 +324,8 @@ enum crocket_result {
     /* The message is delivered again later. After maxReconsumeTimes retries it becomes a dead letter. */
     CROCKET_RECONSUME_LATER,
     CROCKET_CONSUME_PENDING, /* the result is not known yet: the application reports it later with crocket_consumed */
-    /* For a fetched message whose handling has not begun: it is fetched again at once, and no attempt is counted. */
+    /* For a fetched message whose handling has not begun: it is fetched again at once, and no attempt is counted. A
+     * popped message of a handler, or after crocket_set_at_once, goes back to the group instead. */
     CROCKET_NOT_HANDLED
 };
 /* Handles a message. Handlers run on up to consumeThreadMax threads, with orderly=true on only one for each queue. To
@@ -332,6 +333,12 @@ enum crocket_result {
  * handler may set CROCKET_DELAY_LEVEL on the message to choose the delay: 1 to 18 as for sending, or -1 to make the
  * message a dead letter now. With orderly=true only -1 has an effect, as later messages of the queue have to wait. */
 typedef enum crocket_result crocket_consume_fn(void *arg, crocket_message *message);
+/* Set instead of CROCKET_DELAY_LEVEL, this property chooses the delay of the retry in ms, up to a day. A pulled message
+ * that is retried through the retry topic waits for the next higher delay level, and so for 2 h at most. */
+#define CROCKET_RETRY_AFTER_MS "__RETRY_AFTER_MS"
+/* Limits the popped messages that the application has at a time, in handlers, pending or polled. The consumer pops more
+ * than that only if they can begin within about a second. 0: only consumeThreadMax limits handlers, and nothing polls. */
+CROCKET_API void crocket_set_at_once(crocket_consumer *consumer, size_t messages);
 /* Starts to consume: calls fn for each message. */
 CROCKET_API bool crocket_consume(crocket_consumer *consumer, crocket_consume_fn *fn, void *arg,
                                  const crocket_error **err);
@@ -348,7 +355,8 @@ CROCKET_API bool crocket_consume_with_lock(crocket_consumer *consumer, crocket_c
 CROCKET_API void crocket_consumed(crocket_consumer *consumer, crocket_message *message, enum crocket_result result);
 /* Acknowledge messages, as crocket_consumed does with CROCKET_CONSUME_SUCCESS: in any order, and from any thread. With
  * explicitAck=true nothing else does: neither a fetch, nor crocket_commit_offsets, nor the return of a handler. A message
- * comes again if its queue has moved to another member meanwhile, or if popInvisibleTime or consumeTimeout has passed. */
+ * comes again if its queue has moved to another member meanwhile, or if its time has passed: consumeTimeout, or for a
+ * popped one popInvisibleTime and popRenewLimit. */
 CROCKET_API void crocket_ack(crocket_consumer *consumer, crocket_message *message);
 CROCKET_API void crocket_ack_many(crocket_consumer *consumer, crocket_message *const *messages, size_t count);
 /* Says why handling a received message has failed; call it before reporting CROCKET_RECONSUME_LATER. The retry or dead

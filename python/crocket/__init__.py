@@ -7,10 +7,12 @@ All classes can be used by several threads at a time. crocket.aio has the same f
 """
 
 from crocket.client import Client, Consumer, Producer, Transaction
+from crocket.delivery import Retry
 from crocket.library import Cause, Error, version
 from crocket.message import Message, Queue, Status
 from crocket.produced import SendError
 from crocket.settings import Settings
+from crocket.worker import Worker
 
 __version__ = version()
 __all__ = [
@@ -21,9 +23,11 @@ __all__ = [
     "Message",
     "Producer",
     "Queue",
+    "Retry",
     "SendError",
     "Settings",
     "Status",
     "Transaction",
+    "Worker",
     "__version__",
 ]

@@ -11,6 +11,7 @@ from __future__ import annotations
 import asyncio
 import contextvars
 import inspect
+import signal
 import threading
 import time
 from concurrent.futures import Future
@@ -22,12 +23,13 @@ import crocket
 from crocket import callbacks
 from crocket.aio_sends import Sends
 from crocket.base import DEFAULT_QUEUES, milliseconds
-from crocket.callbacks import LATER, NOT_CONSUMED, PENDING, UNKNOWN
-from crocket.delivery import ACKNOWLEDGED, CANCELLED, LEFT_S, Result
-from crocket.library import Error, expect, fast, lib
+from crocket.callbacks import LATER, PENDING, UNKNOWN
+from crocket.delivery import ACKNOWLEDGED, CANCELLED, LEFT_S, UNSEEN, Result, failure_of_handler
+from crocket.library import Error, fast, lib
 from crocket.logs import log
 from crocket.message import needed
 from crocket.sending import Batch, Send
+from crocket.worker import expect_at_once, may_handle_sigterm
 
 if TYPE_CHECKING:
     from collections.abc import AsyncIterator, Awaitable, Callable, Coroutine, Iterable, Sequence
@@ -41,7 +43,7 @@ if TYPE_CHECKING:
 
     Check = Callable[[Message], bool | Awaitable[bool | None] | None]
 
-__all__ = ["Client", "Consumer", "Producer", "Transaction"]
+__all__ = ["Client", "Consumer", "Producer", "Transaction", "Worker"]
 
 
 class Client:
@@ -284,7 +286,10 @@ class Consumer(Client):
     def __init__(self, group: Any, *topics: str, **settings: Unpack[FromDictionary]) -> None: ...
     def __init__(self, group: str, *topics: str, **settings: Any) -> None:
         """Make a consumer of these topics, as in crocket."""
-        self._sync = crocket.Consumer(group, *topics, **settings)
+        self._wrap(crocket.Consumer(group, *topics, **settings))
+
+    def _wrap(self, consumer: crocket.Consumer) -> None:
+        self._sync = consumer
         self._tasks: set[asyncio.Task[Any]] = set()  # of handlers, except those that close the consumer
         self._closing = self._closed = False
         self._fetching: set[asyncio.Future[None]] = set()  # one for each task that waits for a message
@@ -295,6 +300,9 @@ class Consumer(Client):
     async def close(self) -> None:
         """Wait for handlers that run, save the offsets, then end. What waits for a handler comes again elsewhere."""
         self._closing = True
+        if self._sync._pops:  # or it would take messages from the group for as long as its last handler runs
+            with suppress(Error):
+                self._sync.pause()
         self._wake()
         self._tasks.discard(needed(asyncio.current_task()))
         try:
@@ -327,9 +335,9 @@ class Consumer(Client):
         at once: wait() keeps a program running that has nothing else to do.
         """
         callbacks.expect_function("the handler", handler, may_be_async=True)
-        expect("at_once", at_once, int)
-        if at_once < 1:
-            raise ValueError(f"at_once must be at least 1, not {at_once}")
+        expect_at_once(at_once)
+        if not self._sync._is_explicit:  # otherwise messages outlast their handlers
+            self._sync._limit(at_once)
         loop, room, context = asyncio.get_running_loop(), threading.Semaphore(at_once), contextvars.copy_context()
 
         def begin(delivery: HandlerDelivery, message: Message) -> None:
@@ -337,6 +345,8 @@ class Consumer(Client):
                 task = loop.create_task(_handle(self._sync, handler, message))
                 self._tasks.add(task)
                 task.add_done_callback(partial(end, delivery, message))
+            elif self._sync._pops:
+                self._sync._end_later(delivery, message, UNSEEN)
 
         def end(delivery: HandlerDelivery, message: Message, task: asyncio.Task[Result | None]) -> None:
             self._tasks.discard(task)
@@ -362,10 +372,15 @@ class Consumer(Client):
         self._sync.ack(message)
 
     def retry(
-        self, message: Message, delay_level: int | None = None, *, reason: str | BaseException | None = None
+        self,
+        message: Message,
+        delay_level: int | None = None,
+        *,
+        after: float | None = None,
+        reason: str | BaseException | None = None,
     ) -> None:
         """Fail a message, so that it comes again later, as in crocket."""
-        self._sync.retry(message, delay_level, reason=reason)
+        self._sync.retry(message, delay_level, after=after, reason=reason)
 
     def give_up(self, message: Message, *, reason: str | BaseException | None = None) -> None:
         """Like retry(), but the message goes to the dead letters of the group now."""
@@ -451,6 +466,49 @@ class Consumer(Client):
         self._sync.resume(queue)
 
 
+class Worker(Consumer):
+    """A consumer for tasks, as in crocket."""
+
+    _sync: crocket.Worker
+
+    @overload
+    def __init__(self, group: str, *topics: str, at_once: int = 1, **settings: Unpack[Settings]) -> None: ...
+    @overload
+    def __init__(self, group: Any, *topics: str, at_once: Any = 1, **settings: Unpack[FromDictionary]) -> None: ...
+    def __init__(self, group: str, *topics: str, at_once: int = 1, **settings: Any) -> None:
+        """Make a worker that has up to at_once messages at a time, in handlers or from poll()."""
+        if settings.get("consumeThreadMax") is None:
+            settings["consumeThreadMax"] = 1  # it only starts tasks
+        self._wrap(crocket.Worker(group, *topics, at_once=at_once, **settings))
+        self._at_once = at_once
+
+    async def consume(self, handler: Callable[[Message], Any], at_once: int | None = None) -> None:
+        """Await the handler for each message from now on, by default for as many at a time as the worker has."""
+        await super().consume(handler, self._at_once if at_once is None else at_once)
+
+    async def wait(self, timeout: float | None = None) -> None:
+        """Wait until it is closed, or for so many seconds. SIGTERM closes it, as in crocket."""
+        if not may_handle_sigterm():
+            await super().wait(timeout)
+            return
+        loop, closing = asyncio.get_running_loop(), []
+
+        def stop() -> None:
+            loop.remove_signal_handler(signal.SIGTERM)  # a second one ends the process
+            closing.append(loop.create_task(self.close()))
+
+        loop.add_signal_handler(signal.SIGTERM, stop)
+        try:
+            await super().wait(timeout)
+        finally:
+            loop.remove_signal_handler(signal.SIGTERM)
+        await asyncio.gather(*closing)
+
+    def release(self, message: Message) -> None:
+        """Give a message back to the group without spending an attempt."""
+        self._sync.release(message)
+
+
 class _Iterator:
     """Not an asynchronous generator: that would learn only later that its loop was left, and not who is asking."""
 
@@ -520,8 +578,7 @@ async def _handle(consumer: crocket.Consumer, handler: Callable[[Message], Any],
             result = await asyncio.wrap_future(result)
         return consumer._outcome(result)
     except Exception as error:
-        log.exception(NOT_CONSUMED)
-        return Result(LATER, reason=error)
+        return failure_of_handler(error)
 
 
 async def _wait_among(waiters: set[asyncio.Future[None]], timeout: float | None) -> None:

@@ -216,7 +216,7 @@ static bool waits_for_acks(const struct saving *s, const struct list *queues)
 static bool collect_acks(struct saving *s)
 {
     crocket_consumer *k = s->k;
-    if (waits_for_acks(s, &k->queues) || waits_for_acks(s, &k->leaving))
+    if (k->late_results || waits_for_acks(s, &k->queues) || waits_for_acks(s, &k->leaving))
         return false;
     s->acks_failed = k->acks_failed != s->acks_reported;
     k->acks_reported = k->acks_failed;

@@ -41,7 +41,7 @@ static void look_at(struct process_queue *q)
 {
     const crocket_consumer *k = q->k;
     if (q->pop)
-        pop_expire(q, clock_mono_ms());
+        pop_look(q, clock_mono_ms());
     else if (k->retries && !k->in_order)
         retry_overdue(q, clock_mono_ms());
 }
@@ -57,6 +57,11 @@ static void look_at_queues(struct net_loop *l, struct net_timer *t)
         here += q->count;
         behind += offset >= 0 && q->end_offset > offset ? q->end_offset - offset : 0;
     }
+    LIST_EACH(q, &k->leaving, struct process_queue, node) {
+        if (q->pop) /* its handlers may run for hours */
+            pop_look(q, clock_mono_ms());
+    }
+    intake_go_on(k);
     atomic_store(&k->counts.queues, queues);
     atomic_store(&k->counts.here, here);
     atomic_store(&k->counts.behind, behind);
@@ -103,6 +108,7 @@ static void init(crocket_consumer *k)
     list_init(&k->polls);
     k->ready_fd = -1;
     list_init(&k->savers);
+    intake_init(&k->intake);
     k->take.fn = handle_take_finished;
     k->balance.fn = balance_now;
     k->save.fn = save_offsets;
@@ -198,6 +204,8 @@ static void ended(struct net_loop *l, struct net_timer *t)
 {
     crocket_consumer *k = LIST_ENTRY(t, crocket_consumer, last);
     net_timer_cancel(l, &k->goodbye);
+    net_timer_cancel(l, &k->look);
+    net_timer_cancel(l, &k->intake.go_on);
     leave_group(l, &k->goodbye);
     for (struct list *n; (n = list_pop(&k->topics));)
         subscription_free(LIST_ENTRY(n, struct consumer_subscription, node));
@@ -230,7 +238,6 @@ static void begin_end(struct core *c, void *arg)
     k->waiter = e->waiter;
     net_timer_cancel(core_loop(c), &k->balance);
     net_timer_cancel(core_loop(c), &k->save);
-    net_timer_cancel(core_loop(c), &k->look);
     LIST_EACH(s, &k->topics, struct consumer_subscription, node) {
         route_wait_no_more(&s->wait);
         calls_forget(&s->calls);

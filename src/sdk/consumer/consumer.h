@@ -12,6 +12,8 @@
  *   retry.c      delivering failed messages again
  *   poll.c       consuming without a handler
  *   pop.c        consuming by pop, where the broker distributes messages instead of queues
+ *   intake.c     how many popped messages a member holds, and when each one may begin
+ *   lease.c      keeping popped messages hidden
  *   pop_acks.c   acknowledging many popped messages in one request
  *   assign.c     queues and offsets that the application chooses
  *   watch.c      detecting brokers that no longer answer
@@ -26,9 +28,10 @@
 
 #include "base/buf.h"
 #include "base/list.h"
-#include "message/topic_names.h"
+#include "message/pop_handle.h"
 #include "model/retry_rule.h"
 #include "sdk/client.h"
+#include "sdk/consumer/intake.h"
 #include "sdk/consumer/process_queue.h"
 #include "sdk/consumer/subscription.h"
 #include "sdk/core/server.h"
@@ -37,6 +40,9 @@
 #include <signal.h>
 
 enum { CONSUME_FROM_LAST, CONSUME_FROM_FIRST, CONSUME_FROM_TIMESTAMP }; /* values of consumeFromWhere */
+
+/* Receives an answer. answer is NULL if there is none, with the reason in why. */
+typedef void call_fn(void *arg, const struct rem_command *answer, const char *why);
 
 enum consumer_way { NOT_YET, BY_HANDLER, BY_POLL };
 
@@ -72,6 +78,8 @@ struct crocket_consumer {
 
     /* Requests that have failed to acknowledge popped messages, and how many of them a commit has reported: */
     int64_t acks_failed, acks_reported;
+    int64_t late_results; /* results of popped messages that wait for a renewal, or are being repeated */
+    struct intake intake;
 
     struct list topics;          /* subscriptions: struct consumer_subscription */
     struct list queues, leaving; /* queues of this member, and queues that it is giving up: struct process_queue */
@@ -132,6 +140,8 @@ void queue_leave(struct process_queue *q);
 /* Finishes giving up a queue if no handler runs and no answer is missing. Call it whenever a handler has ended or an
  * answer has arrived. */
 void queue_leave_on(struct process_queue *q);
+/* The same in a moment, for callers that still use the queue. */
+void queue_leave_soon(struct process_queue *q);
 /* Waits `ms`, then continues with the queue: finds its first offset or pulls. */
 void queue_go_on_in(struct process_queue *q, int64_t ms);
 /* Like queue_go_on_in, after a failure: the pause doubles each time. Also requests the route again, as the queue may
@@ -205,7 +215,11 @@ void pull_refused(struct process_queue *q, const struct rem_command *answer);
 
 /* ---- handlers and their results (handle.c) ---- */
 
+/* Passes a message that has just been added to its queue to the handler, if it is its turn. */
+void handle_arrived(struct held_message *h);
 void handle(struct held_message *h);
+/* Keeps the handler from being called for a message that waits for a thread. Returns false if it has been called. */
+bool handle_withdraw(struct held_message *h);
 /* Marks a message as given to the application, which reports the result later. */
 void handle_elsewhere(struct held_message *h);
 /* Marks a message as returned by crocket_poll, which needs no result. */
@@ -245,17 +259,27 @@ void poll_take_back(crocket_consumer *k, crocket_message *m);
 
 /* ---- consuming by pop (pop.c) ---- */
 
+enum { POP_RETRIES = 16 }; /* unless the application or the group has set a number */
+
 /* Returns whether the queue has room for the messages of one more pop, beside those that the open ones may bring. */
 bool pop_has_room(const struct process_queue *q);
 /* Sends the long poll unless it is open, and as many extra pops as credit and room allow. */
 void pop(struct process_queue *q, struct server *s);
-void pop_acknowledge(const struct held_message *h);
+/* Looks after the queue's messages and its open pop. Called each second, also while the queue is leaving. */
+void pop_look(struct process_queue *q, int64_t now_ms);
+/* Reads the parts of a receipt handle that are in the response to a pop or a renewal. Returns false if one is missing. */
+bool pop_read_times(const struct rem_command *answer, struct pop_handle *out);
+/* Send a result for the message with this receipt handle. Only the caller of pop_ask learns whether that worked. */
+void pop_tell(struct process_queue *q, struct str handle, struct pop_result result);
+void pop_ask(struct process_queue *q, struct str handle, struct pop_result result, call_fn *fn, void *arg);
 void pop_acknowledge_unwanted(struct process_queue *q, struct str handle);
-void pop_give_back(const struct held_message *h);
-/* Hides a failed message longer, or makes it a dead letter; level: as in retry_send_back. */
-void pop_failed(struct held_message *h, int32_t level);
-/* Forgets popped messages whose invisible time is over, as the broker delivers them to other members. */
-void pop_expire(struct process_queue *q, int64_t now_ms);
+/* Lets the group have the message again, without spending an attempt. */
+void pop_give_back(struct held_message *h);
+/* Ends handling a message that the broker delivers again. */
+void pop_forget(struct held_message *h);
+/* Hides a failed message longer, or makes it a dead letter. level: as in retry_send_back; after_ms, unless it is 0,
+ * replaces that level's delay. */
+void pop_failed(struct held_message *h, int32_t level, int64_t after_ms);
 
 /* ---- calls of the application about offsets (assign.c) ---- */
 
@@ -317,9 +341,6 @@ void local_write(struct local_text *t);
  * queue or subscription has a list of its open requests, and cancels them when it ends. Threads: the event loop.
  */
 
-/* Receives an answer. answer is NULL if there is none, with the reason in why. */
-typedef void call_fn(void *arg, const struct rem_command *answer, const char *why);
-
 /* Sends a request. fn is called once, perhaps before this returns, unless calls_forget(owner) cancels the call. owner
  * NULL: it cannot be cancelled. s NULL: the broker has no known address, so the call fails. */
 void call_server(struct list *owner, struct server *s, const struct question *q, int64_t timeout_ms, call_fn *fn,
@@ -338,8 +359,9 @@ void calls_forget(struct list *owner);
 /* ---- retry.c: what the group has set for the retries that this library makes itself ---- */
 
 void retry_rule_take(crocket_consumer *k, const struct rem_command *response);
-/* Returns whether the message has had its last attempt. usual: the retries if neither application nor group has set them. */
-bool retry_is_over(const struct held_message *h, int32_t usual);
+/* Returns how many retries may follow the message's present attempt; less than 0 if even that is one too many. usual: the
+ * retries if neither application nor group has set them; -1: no limit. */
+int64_t retry_left(const struct held_message *h, int32_t usual);
 int64_t retry_delay_ms(const struct held_message *h, int64_t usual);
 
 #endif

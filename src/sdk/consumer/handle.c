@@ -9,6 +9,8 @@
 #include "sdk/consumer/consumer.h"
 
 #include "base/log.h"
+#include "base/minmax.h"
+#include "message/delay_level.h"
 #include "os/clock.h"
 
 #include <stdlib.h>
@@ -21,7 +23,9 @@ enum said {
     SAID_NOT_HANDLED = 1 + CROCKET_NOT_HANDLED,
     SAID_NO_MORE, /* later calls of crocket_consumed have no effect */
 };
-enum { SKIPPED = -1 }; /* result if the handler was not called */
+enum { SKIPPED = -1 };   /* result if the handler was not called */
+enum { WITHDRAWN = -1 }; /* in place of begun_ms */
+enum { AFTER_MOST_MS = 24 * 60 * 60 * 1000 };
 
 static _Thread_local bool inside, ready;
 
@@ -69,8 +73,7 @@ static inline void call_handler(struct held_message *h, int64_t now_ms)
     crocket_consumer *k = h->q->k;
     bool outer = inside;
     h->result = SKIPPED;
-    if (!atomic_load(&h->skip)) {
-        atomic_store(&h->begun_ms, now_ms);
+    if (!atomic_load(&h->skip) && atomic_compare_exchange_strong(&h->begun_ms, &(int64_t){0}, now_ms)) {
         inside = true;
         h->result = run_handler(k, h->m);
         inside = outer;
@@ -209,6 +212,19 @@ void handle(struct held_message *h)
     }
 }
 
+void handle_arrived(struct held_message *h)
+{
+    if (h->q->pop)
+        intake_add(h);
+    else if (h->q->k->way == BY_HANDLER && !h->q->k->in_order)
+        handle(h);
+}
+
+bool handle_withdraw(struct held_message *h)
+{
+    return atomic_compare_exchange_strong(&h->begun_ms, &(int64_t){0}, WITHDRAWN);
+}
+
 void handle_elsewhere(struct held_message *h)
 {
     h->state = HELD_PENDING;
@@ -264,7 +280,7 @@ void handle_ended(struct held_message *h, bool consumed)
     struct process_queue *q = h->q;
     q->consumed_ms = net_loop_now_ms(consumer_loop(q->k));
     if (consumed && q->pop)
-        pop_acknowledge(h);
+        lease_end(h, (struct pop_result){0});
     if (h->stale) {
         held_free(h);
     } else if (consumed) {
@@ -290,19 +306,42 @@ static void keep_order(struct held_message *h)
 }
 
 /* Keeps a failed message, to handle it again after a pause. An ordered queue waits for that. */
-static void suspend(struct held_message *h, int32_t level)
+static void suspend(struct held_message *h, int32_t level, int64_t after_ms)
 {
     const struct client_conf *conf = &h->q->k->part.conf;
     if (level >= 0)
         keep_order(h);
-    if (level < 0 || retry_is_over(h, -1)) {
+    if (level < 0 || retry_left(h, -1) <= 0) {
         retry_bury(h);
         return;
     }
     enum { DEFAULT_MS = 1000 };
     int64_t ms = conf->suspendCurrentQueueTimeMillis;
-    handle_in(h, ms == DEFAULT_MS ? retry_delay_ms(h, ms) : ms);
+    if (after_ms)
+        ms = after_ms;
+    else if (ms == DEFAULT_MS)
+        ms = retry_delay_ms(h, ms);
+    handle_in(h, ms);
     h->m->reconsume_times = msg_retries_plus(h->m->reconsume_times, 1);
+}
+
+/* Returns the delay that the application has chosen for this retry, or 0. */
+static int64_t take_chosen_delay(crocket_message *m)
+{
+    int64_t ms;
+    if (!str_to_i64(str_from(crocket_message_get(m, CROCKET_RETRY_AFTER_MS)), &ms))
+        return 0;
+    message_put(m, CROCKET_RETRY_AFTER_MS, STR_NULL);
+    return min_i64(max_i64(ms, 1), AFTER_MOST_MS);
+}
+
+/* A message that is sent back can only wait for a delay level. */
+static int32_t level_of_at_least(int64_t ms)
+{
+    int32_t level = 1;
+    while (level < DELAY_LEVELS && delay_level_default_ms(level) < ms)
+        level++;
+    return level;
 }
 
 static void failed(struct held_message *h)
@@ -310,6 +349,9 @@ static void failed(struct held_message *h)
     crocket_consumer *k = h->q->k;
     int32_t level = 0; /* the broker chooses the delay */
     str_to_i32(str_from(crocket_message_get(h->m, CROCKET_DELAY_LEVEL)), &level);
+    int64_t after_ms = take_chosen_delay(h->m);
+    if (after_ms && level >= 0)
+        level = level_of_at_least(after_ms);
     char *reason = atomic_exchange(&h->m->reason, NULL);
     if (reason) {
         free(h->reason);
@@ -317,14 +359,14 @@ static void failed(struct held_message *h)
     }
     count_one(&k->counts.failed);
     if (k->in_order || (k->way == BY_POLL && !k->retries && !h->q->pop)) {
-        suspend(h, level);
+        suspend(h, level, after_ms);
     } else if (k->broadcast) {
         LOG_LIMITED(LOG_WARN, "consumer",
                     "group %s has not consumed message %s, which is not delivered again: it is a broadcast",
                     k->part.group, crocket_message_id(h->m));
         handle_ended(h, true);
     } else if (h->q->pop) {
-        pop_failed(h, level);
+        pop_failed(h, level, after_ms);
     } else {
         retry_send_back(h, level);
     }
@@ -334,8 +376,27 @@ static void put_back(struct held_message *h)
 {
     crocket_consumer *k = h->q->k;
     keep_order(h);
+    if (h->lease) {
+        h->lease->begun_ms = 0;
+        intake_move(h->lease, LEASE_WAITING);
+    }
     handle_ended(h, false);
     poll_serve(k);
+}
+
+/* Ends a popped message that the application has not consumed. One that was only interrupted while it polled gets the
+ * message again at once. Otherwise another member may have more time for it. */
+static void not_consumed_by_pop(struct held_message *h, int result)
+{
+    const crocket_consumer *k = h->q->k;
+    if (result != CROCKET_NOT_HANDLED && result != SKIPPED) {
+        failed(h);
+    } else if (k->way == BY_POLL && k->intake.at_once == 0 && !h->q->leaving) {
+        put_back(h);
+    } else {
+        pop_give_back(h);
+        pop_forget(h);
+    }
 }
 
 /* Reads the handler's result, or the one from crocket_consumed. Returns false if the application will report it
@@ -368,6 +429,10 @@ static void take_handled(struct held_message *h)
     struct process_queue *q = h->q;
     int result;
     if (!hear(h, &result)) {
+        if (h->lease && !h->stale) {
+            h->lease->begun_ms = atomic_load(&h->begun_ms);
+            intake_move(h->lease, LEASE_PENDING);
+        }
         if (h->stale)
             held_let_go(h);
         if (q->leaving)
@@ -378,12 +443,16 @@ static void take_handled(struct held_message *h)
     }
     if (q->asked && result != SKIPPED)
         consume_answer(h, result);
+    if (h->lease)
+        intake_finish(h);
     atomic_store(&h->begun_ms, 0);
     if (result == CROCKET_CONSUME_SUCCESS)
         count_one(&q->k->counts.consumed);
     /* A consumer that ends still sends back what has failed, so that the attempt counts. */
     bool left = q->leaving && (!q->k->ending || q->k->in_order || q->asked);
-    if (result == CROCKET_CONSUME_SUCCESS || h->stale || left || result == SKIPPED)
+    if (q->pop && result != CROCKET_CONSUME_SUCCESS && !h->stale)
+        not_consumed_by_pop(h, result);
+    else if (result == CROCKET_CONSUME_SUCCESS || h->stale || left || result == SKIPPED)
         handle_ended(h, result == CROCKET_CONSUME_SUCCESS);
     else if (result == CROCKET_NOT_HANDLED && q->k->way == BY_POLL)
         put_back(h);
@@ -399,4 +468,5 @@ void handle_take_finished(struct net_loop *l, struct net_task *t)
         next = h->next;
         take_handled(h);
     }
+    intake_go_on(k);
 }

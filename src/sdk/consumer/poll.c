@@ -31,6 +31,10 @@ static crocket_message *give(struct process_queue *q, struct held_message *h, bo
     crocket_message *m = crocket_message_keep(h->m);
     h->open = open;
     q->given = h->offset;
+    if (h->lease) {
+        h->lease->begun_ms = clock_mono_ms();
+        intake_move(h->lease, LEASE_PENDING);
+    }
     if (open || q->pop) {
         handle_elsewhere(h);
         atomic_store(&h->begun_ms, q->k->part.conf.explicitAck ? clock_mono_ms() : 0);
@@ -55,7 +59,7 @@ static size_t take_from(struct process_queue *q, crocket_message **out, size_t m
     for (struct list *next; n < max && l != &q->held; l = next) {
         struct held_message *h = LIST_ENTRY(l, struct held_message, node);
         next = l->next;
-        if (h->state == HELD_WAITING && h->again.heap_index == 0)
+        if (h->state == HELD_WAITING && h->again.heap_index == 0 && (!h->lease || intake_may_begin(h->lease)))
             out[n++] = give(q, h, open);
         else if (q->k->in_order)
             break;
@@ -91,8 +95,10 @@ static size_t take_messages(const struct poll *p)
 static void acknowledge_polled(struct process_queue *q)
 {
     LIST_EACH_SAFE(h, &q->held, struct held_message, node) {
-        if (h->state == HELD_PENDING && !h->open && handle_give_up(h))
+        if (h->state == HELD_PENDING && !h->open && handle_give_up(h)) {
+            intake_finish(h);
             handle_ended(h, true);
+        }
     }
 }
 
@@ -116,6 +122,7 @@ void poll_consumed(crocket_consumer *k)
         else
             q->polled = first_new(q);
     }
+    intake_go_on(k);
 }
 
 struct taking_back {

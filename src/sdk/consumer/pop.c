@@ -3,7 +3,11 @@
  * works on it. So a member that hangs delays no other, and this client needs no offsets. Each message is acknowledged
  * by its handle. A message that failed is hidden longer each time, and finally becomes a dead letter.
  *
- * Each queue has one long poll. A pop brings at most 32 messages, so from a backlog extra pops are open beside it. Those
+ * An open pop cannot be taken back, and may bring messages at any time. So it waits at the broker only while this member
+ * has plenty of room (intake.h). Otherwise a notification waits there, which takes nothing, and a pop follows when there
+ * is room for it.
+ *
+ * Each queue has one such request. A pop brings at most 32 messages, so from a backlog extra pops are open beside it. Those
  * do not wait at the broker: none is left when the backlog ends, or when it finds its queue locked by another pop.
  */
 #include "sdk/consumer/consumer.h"
@@ -19,9 +23,9 @@ enum {
     WAIT_MS = 15000, /* time for which a pop may wait at the broker */
     ANSWER_MS = 25000,
     BATCH_MAX = 32,
-    POPS_MAX = 16, /* open for one queue */
-    ATTEMPTS = 16,
-    GIVE_BACK_MS = 1000, /* delay before a message whose handler was not called is delivered again */
+    POPS_MAX = 16,      /* open for one queue */
+    RESERVED_MS = 1000, /* a broker that does not respond keeps room from the others for so long */
+    WAITED_MS = 50,     /* a notification that took so long has waited for a message, and does not spin */
 };
 
 /* ---- requests about a popped message ---- */
@@ -32,7 +36,6 @@ struct pop_source {
     const char *broker_name;
     struct str group, topic;
     int64_t timeout_ms;
-    struct process_queue *acks_of; /* the queue that waits for the response to an acknowledgement */
 };
 
 /* Fills in the header of a request that acknowledges a popped message or hides it longer. Returns false if the handle
@@ -58,8 +61,9 @@ static void hidden(void *core, const struct rem_command *answer, const char *why
     core_count_awaited(core, -1);
 }
 
-/* Acknowledges a message if hide_ms is 0, or else hides it for that time. reason: why it has failed; may be NULL. */
-static void tell_source(const struct pop_source *to, struct str handle, int64_t hide_ms, const char *reason)
+/* Sends the result for a message, as a call of `owner`. */
+static void ask_source(const struct pop_source *to, struct str handle, struct pop_result result, struct list *owner,
+                       call_fn *fn, void *arg)
 {
     struct buf real = {0};
     struct ack_req a;
@@ -69,21 +73,29 @@ static void tell_source(const struct pop_source *to, struct str handle, int64_t 
                                                     .queue_id = a.queue_id,
                                                     .extra_info = a.extra_info,
                                                     .offset = a.offset,
-                                                    .invisible_time = hide_ms,
-                                                    .failure_reason = str_from(reason)};
+                                                    .invisible_time = result.hide_ms,
+                                                    .suspend = result.is_free,
+                                                    .failure_reason = str_from(result.reason)};
         const struct question ack = {REQ_ACK_MESSAGE, &ack_req_schema, &a, STR_NULL, to->broker_name};
         const struct question hide = {REQ_CHANGE_MESSAGE_INVISIBLETIME, &change_invisible_req_schema, &change, STR_NULL,
                                       to->broker_name};
-        struct process_queue *q = to->acks_of;
-        if (hide_ms == 0) {
-            call_server(&q->acks.calls, to->server, &ack, to->timeout_ms, acks_answered, q);
-        } else if (to->server) {
-            core_count_awaited(to->server->core, 1);
-            call_server(NULL, to->server, &hide, to->timeout_ms, hidden, to->server->core);
-        }
+        call_server(owner, to->server, result.hide_ms ? &hide : &ack, to->timeout_ms, fn, arg);
+    } else {
+        fn(arg, NULL, "its receipt handle cannot be read");
     }
     buf_free(&real);
 }
+
+/* Hides a message for another time. A client that ends waits for the response. */
+static void hide_at(const struct pop_source *to, struct str handle, struct pop_result result)
+{
+    if (to->server == NULL)
+        return;
+    core_count_awaited(to->server->core, 1);
+    ask_source(to, handle, result, NULL, hidden, to->server->core);
+}
+
+static const struct pop_result GIVEN_BACK = {GIVE_BACK_MS, .is_free = true};
 
 /* ---- fetching ---- */
 
@@ -104,15 +116,20 @@ static bool find_start(const struct rem_command *answer, const struct msg *m, st
     return false;
 }
 
+bool pop_read_times(const struct rem_command *answer, struct pop_handle *out)
+{
+    return str_to_i64(rem_ext(answer, "popTime"), &out->pop_time) &&
+           str_to_i64(rem_ext(answer, "invisibleTime"), &out->invisible_ms) &&
+           str_to_i32(rem_ext(answer, "reviveQid"), &out->revive_queue);
+}
+
 /* Fills in the receipt handle of a popped message from the header of the answer, and the message's queue and offset. */
 static bool make_handle(const struct rem_command *answer, struct str broker_name, const struct msg *m,
                         struct pop_handle *out)
 {
     *out = (struct pop_handle){
         .broker_name = broker_name, .kind = pop_kind_of(m->topic), .queue_id = m->queue_id, .offset = m->queue_offset};
-    return str_to_i64(rem_ext(answer, "popTime"), &out->pop_time) &&
-           str_to_i64(rem_ext(answer, "invisibleTime"), &out->invisible_ms) &&
-           str_to_i32(rem_ext(answer, "reviveQid"), &out->revive_queue) && find_start(answer, m, out);
+    return pop_read_times(answer, out) && find_start(answer, m, out);
 }
 
 /* Writes the receipt handle of a popped message: messages of retry topics contain it, for others it is built from the
@@ -173,6 +190,7 @@ static void take_response(struct process_queue *q, const struct rem_command *ans
         take_message(q, answer, &v.m);
     }
     add_credit(q, answer, messages);
+    q->is_drained = str_eqz(rem_ext(answer, "restNum"), "0");
 }
 
 static bool is_result(const struct rem_command *answer)
@@ -185,18 +203,39 @@ static void popped(void *arg, const struct rem_command *answer, const char *why)
 {
     struct process_queue *q = arg;
     q->pulling = false;
-    if (!is_result(answer)) {
+    intake_release(q);
+    if (answer && answer->code == RESP_SUCCESS) {
+        pull_answered(q, true);
+        take_response(q, answer);
+    } else if (is_result(answer)) {
+        pull_answered(q, false);
+        q->is_drained = true;
+        q->lacks_notifications = false; /* it is asked again from time to time */
+    } else {
         q->pop_credit = 0;
         if (answer)
             pull_refused(q, answer);
         else
             pull_failed(q, why);
+    }
+    intake_go_on(q->k);
+    pull_next(q);
+}
+
+/* A pop follows whatever the response says: it reports failures, and finds messages that a notification overlooks. */
+static void notified(void *arg, const struct rem_command *answer, const char *why)
+{
+    struct process_queue *q = arg;
+    q->pulling = false;
+    if (answer == NULL) {
+        pull_failed(q, why);
         return;
     }
-    pull_answered(q, answer->code == RESP_SUCCESS);
-    if (answer->code == RESP_SUCCESS)
-        take_response(q, answer);
-    pull_went_on(q);
+    q->lacks_notifications = answer->code != RESP_SUCCESS || rem_ext(answer, "hasMsg").len == 0;
+    q->is_drained = q->lacks_notifications;
+    if (clock_mono_ms() - q->pulled_ms >= WAITED_MS)
+        q->idle = 0;
+    pull_next(q);
 }
 
 /* Only the long poll reports a failure and pauses, or one lost connection would double the pause several times. */
@@ -207,11 +246,10 @@ static void popped_extra(void *arg, const struct rem_command *answer, const char
     core_count_awaited(q->k->part.core, -1);
     if (answer && answer->code == RESP_SUCCESS) {
         take_response(q, answer);
-        pull_went_on(q);
-        return;
-    }
-    if (!is_result(answer))
+        intake_go_on(q->k);
+    } else if (!is_result(answer)) {
         q->pop_credit = 0;
+    }
     pull_next(q);
 }
 
@@ -225,7 +263,7 @@ static void popped_for_nobody(void *source, const struct rem_command *answer, co
          body = str_skip(body, v.size)) {
         struct buf handle = {0};
         if (write_handle(answer, from->broker_name, &v.m, &handle))
-            tell_source(from, buf_str(&handle), GIVE_BACK_MS, NULL);
+            hide_at(from, buf_str(&handle), GIVEN_BACK);
         buf_free(&handle);
     }
 }
@@ -262,16 +300,16 @@ static int32_t init_mode_of(const struct client_conf *conf)
     return conf->names_start ? FROM_NAMED_MAX : FROM_MAX;
 }
 
-static void send_pop(struct process_queue *q, int64_t wait_ms, call_fn *answered, call_fn *late)
+static void send_pop(struct process_queue *q, int32_t size, int64_t wait_ms, call_fn *answered, call_fn *late)
 {
     const struct client_conf *conf = &q->k->part.conf;
     if (q->pop_credit)
         q->pop_credit--;
     call_server_or(&q->calls, q->server,
                    QUESTION_OF(q->queue, REQ_POP_MESSAGE, pop_req, .consumer_group = q->k->data.group,
-                               .topic = str_from(q->queue->topic), .queue_id = q->queue->id,
-                               .max_msg_nums = pop_size(q), .invisible_time = conf->popInvisibleTime,
-                               .poll_time = wait_ms, .born_time = clock_wall_ms(), .init_mode = init_mode_of(conf),
+                               .topic = str_from(q->queue->topic), .queue_id = q->queue->id, .max_msg_nums = size,
+                               .invisible_time = conf->popInvisibleTime, .poll_time = wait_ms,
+                               .born_time = clock_wall_ms(), .init_mode = init_mode_of(conf),
                                .exp_type = q->topic->data.type, .exp = q->topic->data.expression),
                    ANSWER_MS, answered, q, late, copy_source(q, q->server));
 }
@@ -282,77 +320,117 @@ bool pop_has_room(const struct process_queue *q)
     return open < POPS_MAX && q->count + open * pop_size(q) <= q->k->pop_limits.messages;
 }
 
+static void send_notification(struct process_queue *q)
+{
+    call_server(&q->calls, q->server,
+                QUESTION_OF(q->queue, REQ_NOTIFICATION, notification_req, .consumer_group = q->k->data.group,
+                            .topic = str_from(q->queue->topic), .queue_id = q->queue->id, .poll_time = WAIT_MS,
+                            .born_time = clock_wall_ms(), .exp_type = q->topic->data.type,
+                            .exp = q->topic->data.expression),
+                ANSWER_MS, notified, q);
+}
+
+static void ask_for_messages(struct process_queue *q)
+{
+    int32_t size = pop_size(q);
+    bool has_plenty = intake_has_plenty(q->k, q->k->intake.queues * size);
+    bool notifies = !has_plenty && q->is_drained && !q->lacks_notifications;
+    if (!has_plenty && !notifies && (size = intake_reserve(q, size)) == 0)
+        return;
+    q->pulling = true;
+    q->pulled_ms = clock_mono_ms();
+    if (notifies) {
+        send_notification(q);
+    } else if (has_plenty || q->is_drained) {
+        intake_release(q); /* an idle broker must not keep room from a busy one; a surplus is given back */
+        send_pop(q, size, WAIT_MS, popped, popped_for_nobody);
+    } else {
+        send_pop(q, size, 0, popped, popped_for_nobody);
+    }
+}
+
 void pop(struct process_queue *q, struct server *s)
 {
     if (s != q->server) /* the former master may never respond */
         pull_cancel(q);
     q->server = s;
-    if (!q->pulling) {
-        q->pulling = true;
-        q->pulled_ms = clock_mono_ms();
-        send_pop(q, WAIT_MS, popped, popped_for_nobody);
-    }
-    while (q->pop_credit && pop_has_room(q)) {
+    if (!q->pulling)
+        ask_for_messages(q);
+    while (q->pop_credit && pop_has_room(q) && intake_has_plenty(q->k, (q->extra_pops + 1) * BATCH_MAX)) {
         q->extra_pops++;
         core_count_awaited(s->core, 1);
-        send_pop(q, 0, popped_extra, popped_extra_for_nobody);
+        send_pop(q, pop_size(q), 0, popped_extra, popped_extra_for_nobody);
     }
+}
+
+void pop_look(struct process_queue *q, int64_t now_ms)
+{
+    leases_look(q, now_ms);
+    if (q->leaving) {
+        queue_leave_soon(q);
+        return;
+    }
+    if (now_ms - q->pulled_ms >= RESERVED_MS)
+        intake_release(q);
+    if ((q->full || q->pop_credit) && q->again.heap_index == 0)
+        queue_go_on_in(q, 0);
 }
 
 /* ---- results ---- */
 
-static void tell(struct process_queue *q, struct str handle, struct str topic, int64_t hide_ms, const char *reason)
+static struct pop_source source_of(const struct process_queue *q)
 {
-    if (hide_ms == 0 && acks_keep(q, handle))
-        return;
-    const struct pop_source to = {queue_server(q, false, ROUTE_MASTER_ID),
-                                  q->queue->broker_name,
-                                  q->k->data.group,
-                                  topic,
-                                  q->k->part.conf.mqClientApiTimeout,
-                                  q};
-    tell_source(&to, handle, hide_ms, reason);
+    return (struct pop_source){queue_server(q, false, ROUTE_MASTER_ID), q->queue->broker_name, q->k->data.group,
+                               str_from(q->queue->topic), q->k->part.conf.mqClientApiTimeout};
 }
 
-static struct str handle_of(const struct held_message *h)
+void pop_ask(struct process_queue *q, struct str handle, struct pop_result result, call_fn *fn, void *arg)
 {
-    return str_from(crocket_message_get(h->m, MSG_PROP_POP_CK));
+    const struct pop_source to = source_of(q);
+    ask_source(&to, handle, result, NULL, fn, arg);
+}
+
+void pop_tell(struct process_queue *q, struct str handle, struct pop_result result)
+{
+    if (result.hide_ms == 0 && acks_keep(q, handle))
+        return;
+    const struct pop_source to = source_of(q);
+    if (result.hide_ms)
+        hide_at(&to, handle, result);
+    else
+        ask_source(&to, handle, result, &q->acks.calls, acks_answered, q);
 }
 
 void pop_acknowledge_unwanted(struct process_queue *q, struct str handle)
 {
-    tell(q, handle, str_from(q->queue->topic), 0, NULL);
+    pop_tell(q, handle, (struct pop_result){0});
 }
 
-void pop_acknowledge(const struct held_message *h)
+void pop_give_back(struct held_message *h)
 {
-    tell(h->q, handle_of(h), str_from(h->m->topic), 0, NULL);
+    lease_end(h, GIVEN_BACK);
 }
 
-void pop_give_back(const struct held_message *h)
+void pop_forget(struct held_message *h)
 {
-    tell(h->q, handle_of(h), str_from(h->m->topic), GIVE_BACK_MS, NULL);
-}
-
-void pop_failed(struct held_message *h, int32_t level)
-{
-    enum { FIRST_LEVEL = 3 };
-    if (level < 0 || retry_is_over(h, ATTEMPTS)) {
-        retry_send_back(h, -1);
-        return;
-    }
-    int64_t ms = delay_level_default_ms(level ? level : msg_retries_plus(h->m->reconsume_times, FIRST_LEVEL));
-    tell(h->q, handle_of(h), str_from(h->m->topic), level ? ms : retry_delay_ms(h, ms), h->reason);
-    process_queue_remove(h->q, h);
+    if (!h->stale)
+        process_queue_remove(h->q, h);
     h->stale = true;
     handle_ended(h, false);
 }
 
-void pop_expire(struct process_queue *q, int64_t now_ms)
+void pop_failed(struct held_message *h, int32_t level, int64_t after_ms)
 {
-    int64_t hidden_ms = q->k->part.conf.popInvisibleTime;
-    while (!list_empty(&q->held) && now_ms - LIST_ENTRY(q->held.next, struct held_message, node)->come_ms > hidden_ms)
-        held_drop(LIST_ENTRY(q->held.next, struct held_message, node));
-    if (q->full || q->pop_credit)
-        pull_next(q);
+    enum { FIRST_LEVEL = 3 };
+    if (level < 0 || retry_left(h, POP_RETRIES) <= 0) {
+        retry_send_back(h, -1);
+        return;
+    }
+    int64_t ms = after_ms;
+    if (ms == 0 && level)
+        ms = delay_level_default_ms(level);
+    else if (ms == 0)
+        ms = retry_delay_ms(h, delay_level_default_ms(msg_retries_plus(h->m->reconsume_times, FIRST_LEVEL)));
+    lease_end(h, (struct pop_result){ms, .reason = h->reason});
+    pop_forget(h);
 }

@@ -6,6 +6,7 @@ void process_queue_init(struct process_queue *q)
     list_init(&q->calls);
     list_init(&q->acks.calls);
     list_init(&q->held);
+    list_init(&q->hungry);
     q->next_offset = q->end_offset = q->polled = q->saved = -1;
 }
 

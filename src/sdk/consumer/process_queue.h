@@ -15,6 +15,7 @@
 #include "sdk/message.h"
 
 struct consumer_subscription;
+struct lease;
 
 /* A fetched message. */
 struct held_message {
@@ -37,7 +38,8 @@ struct held_message {
     int32_t level;       /* delay level of the retry, as for retry_send_back */
     int32_t compression; /* bits of the system flag, if the body cannot be decompressed and is kept as it came */
     int64_t come_ms;
-    char *reason; /* why handling it has failed the last time; may be NULL */
+    struct lease *lease; /* of a popped message; otherwise NULL */
+    char *reason;        /* why handling it has failed the last time; may be NULL */
 
     /* Members for calling the handler: */
     union {
@@ -46,7 +48,8 @@ struct held_message {
     } run;
     struct held_message *next; /* next message in the list of those that handlers have finished */
     atomic_bool skip;          /* set by any thread: do not call the handler */
-    /* Time from which consumeTimeout runs; 0: no handler was called, or the result is known. Used on any thread. */
+    /* Time from which consumeTimeout runs; 0: no handler was called, or the result is known; less: see
+     * handle_withdraw. Used on any thread. */
     _Atomic int64_t begun_ms;
     int result;
 };
@@ -75,8 +78,12 @@ struct process_queue {
     struct server *server; /* server of the last request */
 
     struct waiting_acks acks;
-    int extra_pops; /* open beside the long poll, for which `pulling` stands */
-    int pop_credit; /* how many more pops the responses from a backlog allow */
+    int extra_pops;           /* open beside the long poll, for which `pulling` stands */
+    int pop_credit;           /* how many more pops the responses from a backlog allow */
+    struct list hungry;       /* entry in intake.hungry */
+    int32_t reserved;         /* room for what the open pop may bring */
+    bool is_drained;          /* the last pop has left no message at the broker */
+    bool lacks_notifications; /* the server has refused one, as RocketMQ's proxy does */
 
     bool pop; /* the queue is consumed by pop.c, without offsets */
     bool pulling, full, paused, saving;

@@ -108,8 +108,7 @@ bool pull_take_message(struct process_queue *q, const struct msg *r, struct str 
     h->come_ms = net_loop_now_ms(consumer_loop(q->k));
     process_queue_add(q, h);
     count_one(&q->k->counts.received);
-    if (q->k->way == BY_HANDLER && !q->k->in_order)
-        handle(h);
+    handle_arrived(h);
     return true;
 }
 
@@ -282,6 +281,7 @@ void pull_cancel(struct process_queue *q)
     calls_forget(&q->calls);
     q->pulling = false;
     q->extra_pops = q->pop_credit = 0;
+    intake_release(q);
 }
 
 void pull_next(struct process_queue *q)

@@ -33,6 +33,8 @@ struct held_message *held_new(void)
 void held_free(struct held_message *h)
 {
     net_timer_cancel(consumer_loop(h->q->k), &h->again);
+    if (h->lease)
+        lease_let_go(h->lease);
     crocket_message_free(h->m);
     crocket_message_free(h->original);
     free(h->reason);
@@ -119,6 +121,7 @@ void queue_join(struct consumer_subscription *topic, const crocket_queue *queue,
     q->saved_commit = k->commits;
     list_add_tail(&k->queues, &q->node);
     if (pop) {
+        k->intake.queues++;
         pull_next(q);
     } else if (k->in_order && !k->broadcast) {
         lock_take(q);
@@ -208,12 +211,17 @@ bool queue_may_return(const struct process_queue *q)
 }
 
 /* Returns whether the queue has to wait until the application reports a result: in an ordered queue, as the next owner
- * must not overtake the message, or because an operator's request waits for it. */
+ * must not overtake the message, because an operator's request waits for it, or to keep a slow task hidden. */
 static bool waits_for_application(const struct process_queue *q)
 {
-    if (q->k->ending || !(q->k->in_order || q->asked) || list_empty(&q->held))
+    const crocket_consumer *k = q->k;
+    if (k->ending || !(k->in_order || q->asked || (q->pop && k->part.conf.popRenewLimit)))
         return false;
-    return LIST_ENTRY(q->held.next, struct held_message, node)->state == HELD_PENDING;
+    LIST_EACH(h, &q->held, struct held_message, node) {
+        if (h->state == HELD_PENDING)
+            return true;
+    }
+    return false;
 }
 
 static void forget(struct process_queue *q)
@@ -226,6 +234,7 @@ static void forget(struct process_queue *q)
     }
     acks_flush(q);
     net_timer_cancel(consumer_loop(k), &q->renew);
+    net_timer_cancel(consumer_loop(k), &q->again);
     calls_forget(&q->calls);
     acks_forget(q);
     list_del(&q->node);
@@ -244,6 +253,28 @@ void queue_leave_on(struct process_queue *q)
     forget(q);
 }
 
+static void leave_on(struct net_loop *l, struct net_timer *t)
+{
+    queue_leave_on(LIST_ENTRY(t, struct process_queue, again));
+}
+
+void queue_leave_soon(struct process_queue *q)
+{
+    q->again.fn = leave_on;
+    net_timer_set(consumer_loop(q->k), &q->again, 0);
+}
+
+/* Other members get the messages that wait now, and not only when the running handlers have ended. */
+static void stop_popping(struct process_queue *q)
+{
+    q->k->intake.queues--;
+    list_del(&q->hungry);
+    intake_release(q);
+    LIST_EACH_SAFE(h, &q->held, struct held_message, node) {
+        lease_give_back_unbegun(h);
+    }
+}
+
 void queue_leave(struct process_queue *q)
 {
     crocket_consumer *k = q->k;
@@ -254,6 +285,8 @@ void queue_leave(struct process_queue *q)
     list_add_tail(&k->leaving, &q->node);
     net_timer_cancel(consumer_loop(k), &q->again);
     calls_forget(&q->calls);
+    if (q->pop)
+        stop_popping(q);
     LIST_EACH(h, &q->held, struct held_message, node) {
         atomic_store(&h->skip, true);
         net_timer_cancel(consumer_loop(k), &h->again);

@@ -1,7 +1,7 @@
 /*
  * A failed message is sent back to its broker. The broker delivers it to the group again after growing delays, and
  * finally makes it a dead letter. If that broker does not answer or refuses, the message is sent to the group's retry
- * topic on another one. If no broker takes it, this member handles it again.
+ * topic on another one. If no broker takes it, this member handles it again, or pops it again.
  *
  * Sending back names a message by its offset in the commit log. That of a static topic's message may be one of a broker
  * that the queue has left since, and mean another message at the present one. So those always go to the retry topic.
@@ -24,7 +24,9 @@ static void end(struct held_message *h, bool taken)
     q->busy--;
     if (taken)
         count_one(&q->k->counts.sent_back);
-    if (taken || h->stale || q->leaving)
+    if (!taken && q->pop)
+        pop_forget(h);
+    else if (taken || h->stale || q->leaving)
         handle_ended(h, taken);
     else
         handle_in(h, HERE_MS);
@@ -47,12 +49,12 @@ void retry_rule_take(crocket_consumer *k, const struct rem_command *response)
     k->retry_rule[str_put(&(char *){k->retry_rule}, rule).len] = '\0';
 }
 
-bool retry_is_over(const struct held_message *h, int32_t usual)
+int64_t retry_left(const struct held_message *h, int32_t usual)
 {
     int32_t most = h->q->k->part.conf.maxReconsumeTimes;
     most = most < 0 ? retry_rule_times(str_from(h->q->k->retry_rule)) : most;
     most = most < 0 ? usual : most;
-    return most >= 0 && h->m->reconsume_times >= most;
+    return most < 0 ? INT64_MAX : (int64_t)most - h->m->reconsume_times;
 }
 
 int64_t retry_delay_ms(const struct held_message *h, int64_t usual)
