@@ -328,10 +328,10 @@ enum crocket_result {
      * popped message of a handler, or after crocket_set_at_once, goes back to the group instead. */
     CROCKET_NOT_HANDLED
 };
-/* Handles a message. Handlers run on up to consumeThreadMax threads, with orderly=true on only one for each queue. To
- * use the message after returning, a handler calls crocket_message_keep. Before it returns CROCKET_RECONSUME_LATER, a
+/* Handles a message. Handlers run on up to consumeThreadMax threads, with orderly=true on only one for each queue, and
+ * with orderly=key on only one for each sharding key of a queue. To use the message after returning, a handler calls crocket_message_keep. Before it returns CROCKET_RECONSUME_LATER, a
  * handler may set CROCKET_DELAY_LEVEL on the message to choose the delay: 1 to 18 as for sending, or -1 to make the
- * message a dead letter now. With orderly=true only -1 has an effect, as later messages of the queue have to wait. */
+ * message a dead letter now. In order only -1 has an effect, as later messages have to wait. */
 typedef enum crocket_result crocket_consume_fn(void *arg, crocket_message *message);
 /* Set instead of CROCKET_DELAY_LEVEL, this property chooses the delay of the retry in ms, up to a day. A pulled message
  * that is retried through the retry topic waits for the next higher delay level, and so for 2 h at most. */
@@ -372,7 +372,8 @@ CROCKET_API size_t crocket_poll(crocket_consumer *consumer, crocket_message **me
 /* Like crocket_poll for one message, but no later call confirms it: the group's offset stays before it until
  * crocket_consumed. With orderly=true the rest of its queue waits, too. Returns NULL where crocket_poll returns 0. */
 CROCKET_API crocket_message *crocket_take(crocket_consumer *consumer, int64_t timeout_ms, const crocket_error **err);
-/* Like crocket_take for up to `max` messages. With orderly=true it returns at most one of each queue. */
+/* Like crocket_take for up to `max` messages. With orderly=true it returns at most one of each queue, and with
+ * orderly=key one of each sharding key. */
 CROCKET_API size_t crocket_take_many(crocket_consumer *consumer, crocket_message **messages, size_t max,
                                      int64_t timeout_ms, const crocket_error **err);
 /* Returns a descriptor for event loops. It is readable when crocket_poll, with a timeout of 0, may return messages, and

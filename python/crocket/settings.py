@@ -31,7 +31,7 @@ Settings = TypedDict(
         "stopUntilFlush": bool,
         "blockWhenFull": bool,
         "messageModel": Literal["BROADCASTING", "CLUSTERING"],
-        "orderly": bool,
+        "orderly": bool | Literal["false", "true", "key"],
         "consumeThreadMax": int,
         "consumeFromWhere": Literal["CONSUME_FROM_LAST_OFFSET", "CONSUME_FROM_FIRST_OFFSET", "CONSUME_FROM_TIMESTAMP"],
         "consumeTimestamp": Text,

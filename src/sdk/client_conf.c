@@ -9,6 +9,7 @@ static const char *const compression_names[] = {
 static const char *const model_names[] = {"BROADCASTING", "CLUSTERING", NULL}; /* in the order of enum message_model */
 static const char *const start_names[] = {"CONSUME_FROM_LAST_OFFSET", "CONSUME_FROM_FIRST_OFFSET",
                                           "CONSUME_FROM_TIMESTAMP", NULL};
+static const char *const orderly_names[] = {"false", "true", "key", NULL};
 static const char *const strategy_names[] = {"AVG", "AVG_BY_CIRCLE", NULL};
 
 static const struct conf_key keys[] = {

@@ -115,14 +115,15 @@ static void init(crocket_consumer *k)
     k->look.fn = look_at_queues;
     k->last.fn = ended;
     k->goodbye.fn = leave_group;
-    k->in_order = conf->orderly;
+    k->in_order = conf->orderly != ORDERLY_NOT;
+    k->by_key = conf->orderly == ORDERLY_BY_KEY;
     k->broadcast = conf->messageModel == MODEL_BROADCASTING;
     k->pops = conf->popConsumer && !k->in_order && !k->broadcast;
     k->by_broker = !conf->clientRebalance && !k->in_order && !k->broadcast && !k->pops;
     k->begun_ms = clock_wall_ms();
     k->pop_limits = (struct queue_limits){conf->popThresholdForQueue, INT64_MAX, 0};
     k->limits = (struct queue_limits){conf->pullThresholdForQueue, (int64_t)conf->pullThresholdSizeForQueue << 20,
-                                      k->in_order ? 0 : conf->consumeConcurrentlyMaxSpan};
+                                      conf->orderly == ORDERLY_BY_QUEUE ? 0 : conf->consumeConcurrentlyMaxSpan};
     k->data = (struct consumer_data){
         .group = str_from(k->part.group),
         .model = k->broadcast ? MODEL_BROADCASTING : MODEL_CLUSTERING,

@@ -9,6 +9,7 @@
  *   offsets.c    first offsets of queues, and saving the group's progress
  *   pull.c       fetching messages
  *   handle.c     handlers and their results
+ *   keys.c       which messages of a queue wait for each other, with orderly=key
  *   retry.c      delivering failed messages again
  *   poll.c       consuming without a handler
  *   pop.c        consuming by pop, where the broker distributes messages instead of queues
@@ -44,6 +45,8 @@ enum { CONSUME_FROM_LAST, CONSUME_FROM_FIRST, CONSUME_FROM_TIMESTAMP }; /* value
 /* Receives an answer. answer is NULL if there is none, with the reason in why. */
 typedef void call_fn(void *arg, const struct rem_command *answer, const char *why);
 
+enum { ORDERLY_NOT, ORDERLY_BY_QUEUE, ORDERLY_BY_KEY }; /* values of orderly */
+
 enum consumer_way { NOT_YET, BY_HANDLER, BY_POLL };
 
 /* Messages for handlers that need the lock of a binding. While there is one, has_spare is true. */
@@ -61,6 +64,7 @@ struct crocket_consumer {
     struct consumer_data data;      /* data that heartbeats contain */
     _Atomic(enum consumer_way) way; /* written by the event loop, read by any thread */
     bool in_order, broadcast;
+    bool by_key;     /* in_order, but only among the messages with the same sharding key */
     bool by_broker;  /* the broker assigns the consumer's queues */
     bool pops;       /* pops from all queues, without an assignment */
     bool assigned;   /* the application has chosen its queues with crocket_assign */
@@ -113,6 +117,13 @@ struct crocket_consumer {
 static inline struct net_loop *consumer_loop(const crocket_consumer *k)
 {
     return core_loop(k->part.core);
+}
+
+/* Returns whether a message waits for all earlier ones of its queue. A poll that a later call confirms has no result for
+ * each message, so it cannot leave out the messages of one key. */
+static inline bool orders_whole_queues(const crocket_consumer *k)
+{
+    return k->in_order && (!k->by_key || k->has_polled);
 }
 
 static inline void count_one(_Atomic int64_t *count)
@@ -226,6 +237,8 @@ void handle_elsewhere(struct held_message *h);
 void handle_by_poll(struct held_message *h);
 /* Passes the next message of an ordered queue to the handler, unless an earlier one is still being handled. */
 void handle_next(struct process_queue *q);
+/* With orderly=key: passes the first message of a key to the handler, unless something else keeps it waiting. */
+void handle_first_of_key(struct held_message *h);
 /* Passes the message to the handler again, after `ms`. */
 void handle_in(struct held_message *h, int64_t ms);
 /* Ends handling a message. consumed: removes it from the queue, as it was consumed or sent back; otherwise it will be

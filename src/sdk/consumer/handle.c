@@ -12,6 +12,7 @@
 #include "base/minmax.h"
 #include "message/delay_level.h"
 #include "os/clock.h"
+#include "sdk/consumer/keys.h"
 
 #include <stdlib.h>
 
@@ -68,12 +69,19 @@ static int run_handler(const crocket_consumer *k, crocket_message *m)
     return CROCKET_CONSUME_PENDING;
 }
 
+/* The first messages of many keys can wait for a thread for longer than the lock of their queue lasts. */
+static bool has_lost_lock(const struct process_queue *q, int64_t now_ms)
+{
+    return q->keys && !q->k->broadcast && now_ms >= atomic_load(&q->lock_end_ms);
+}
+
 static inline void call_handler(struct held_message *h, int64_t now_ms)
 {
     crocket_consumer *k = h->q->k;
     bool outer = inside;
     h->result = SKIPPED;
-    if (!atomic_load(&h->skip) && atomic_compare_exchange_strong(&h->begun_ms, &(int64_t){0}, now_ms)) {
+    if (!atomic_load(&h->skip) && !has_lost_lock(h->q, now_ms) &&
+        atomic_compare_exchange_strong(&h->begun_ms, &(int64_t){0}, now_ms)) {
         inside = true;
         h->result = run_handler(k, h->m);
         inside = outer;
@@ -214,10 +222,14 @@ void handle(struct held_message *h)
 
 void handle_arrived(struct held_message *h)
 {
-    if (h->q->pop)
+    if (h->q->pop) {
         intake_add(h);
-    else if (h->q->k->way == BY_HANDLER && !h->q->k->in_order)
+    } else if (h->q->keys) {
+        keys_add(h);
+        handle_first_of_key(h);
+    } else if (h->q->k->way == BY_HANDLER && !h->q->k->in_order) {
         handle(h);
+    }
 }
 
 bool handle_withdraw(struct held_message *h)
@@ -237,9 +249,37 @@ void handle_by_poll(struct held_message *h)
     atomic_store(&h->m->said, SAID_NOTHING);
 }
 
+void handle_first_of_key(struct held_message *h)
+{
+    struct process_queue *q = h->q;
+    if (q->k->way != BY_HANDLER || q->leaving || h->state != HELD_WAITING || h->again.heap_index)
+        return;
+    if (q->k->broadcast || lock_holds(q))
+        handle(h);
+    else
+        q->awaits_lock = true;
+}
+
+/* A handler gets each key's message when its turn comes. So the queue is searched only if its lock was missing then. */
+static void handle_keys(struct process_queue *q)
+{
+    if (q->k->way == BY_POLL && q->count) {
+        poll_serve(q->k);
+    } else if (q->awaits_lock && lock_holds(q)) {
+        q->awaits_lock = false;
+        LIST_EACH(h, &q->held, struct held_message, node) {
+            handle_first_of_key(h);
+        }
+    }
+}
+
 void handle_next(struct process_queue *q)
 {
     crocket_consumer *k = q->k;
+    if (q->keys) {
+        handle_keys(q);
+        return;
+    }
     if (!k->in_order || q->busy || q->leaving || list_empty(&q->held) || (!k->broadcast && !lock_holds(q)))
         return;
     struct held_message *h = LIST_ENTRY(q->held.next, struct held_message, node);
@@ -262,6 +302,8 @@ static void handle_again(struct net_loop *l, struct net_timer *t)
     struct held_message *h = LIST_ENTRY(t, struct held_message, again);
     if (h->q->k->way == BY_POLL)
         poll_serve(h->q->k);
+    else if (h->q->keys)
+        handle_first_of_key(h);
     else if (h->q->k->in_order)
         handle_next(h->q);
     else
@@ -288,6 +330,7 @@ void handle_ended(struct held_message *h, bool consumed)
         held_free(h);
     } else {
         h->state = HELD_WAITING;
+        q->awaits_lock = q->keys != NULL; /* see has_lost_lock */
     }
     if (q->leaving) {
         queue_leave_on(q);
@@ -301,11 +344,11 @@ void handle_ended(struct held_message *h, bool consumed)
 /* In an ordered queue, what the application has fetched behind a message that comes again has to follow that once more. */
 static void keep_order(struct held_message *h)
 {
-    if (h->q->k->in_order && h->q->given > h->offset)
+    if (orders_whole_queues(h->q->k) && h->q->given > h->offset)
         queue_restart_behind(h);
 }
 
-/* Keeps a failed message, to handle it again after a pause. An ordered queue waits for that. */
+/* Keeps a failed message, to handle it again after a pause. An ordered queue or key waits for that. */
 static void suspend(struct held_message *h, int32_t level, int64_t after_ms)
 {
     const struct client_conf *conf = &h->q->k->part.conf;

@@ -59,6 +59,7 @@ static void granted(struct process_queue *q)
         begin_anew(q);
     q->locked = true;
     q->locked_ms = q->asked_ms; /* count from the request, so that the lock expires here earlier than at the broker */
+    atomic_store(&q->lock_end_ms, q->locked_ms + VALID_MS);
     if (q->leaving)
         return;
     if (q->next_offset < 0) {

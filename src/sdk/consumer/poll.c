@@ -53,7 +53,9 @@ static crocket_message *give(struct process_queue *q, struct held_message *h, bo
 static size_t take_from(struct process_queue *q, crocket_message **out, size_t max, bool open)
 {
     size_t n = 0;
-    if (open && q->k->in_order)
+    if (q->keys && !q->k->broadcast && !lock_holds(q))
+        return 0;
+    if (open && orders_whole_queues(q->k))
         max = 1; /* the next one may be handled only if this one succeeds */
     struct list *l = q->held.next;
     for (struct list *next; n < max && l != &q->held; l = next) {
@@ -61,7 +63,7 @@ static size_t take_from(struct process_queue *q, crocket_message **out, size_t m
         next = l->next;
         if (h->state == HELD_WAITING && h->again.heap_index == 0 && (!h->lease || intake_may_begin(h->lease)))
             out[n++] = give(q, h, open);
-        else if (q->k->in_order)
+        else if (orders_whole_queues(q->k))
             break;
     }
     if (n && max == 1 && l != &q->held) { /* for an application that takes them one by one */

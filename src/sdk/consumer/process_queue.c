@@ -49,8 +49,11 @@ void process_queue_put_back(struct process_queue *q, struct held_message *h)
     add_before(q, next, h);
 }
 
+/* In order by key, what was consumed behind a failing message counts too: a crash repeats all of it. */
 static int64_t span_of(const struct process_queue *q)
 {
+    if (q->keys && q->count)
+        return q->next_offset - offset_of(q->held.next);
     return q->count ? offset_of(q->held.prev) - offset_of(q->held.next) : 0;
 }
 

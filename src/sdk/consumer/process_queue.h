@@ -15,6 +15,7 @@
 #include "sdk/message.h"
 
 struct consumer_subscription;
+struct keys;
 struct lease;
 
 /* A fetched message. */
@@ -29,6 +30,7 @@ struct held_message {
     struct net_timer again; /* timer for the next call of the handler */
     enum {
         HELD_WAITING, /* waits for a handler */
+        HELD_BEHIND,  /* waits for an earlier message with its sharding key */
         HELD_BUSY,    /* a handler has the message, or it is being sent back to the broker */
         HELD_PENDING, /* the application will report the result with crocket_consumed */
     } state;
@@ -38,8 +40,10 @@ struct held_message {
     int32_t level;       /* delay level of the retry, as for retry_send_back */
     int32_t compression; /* bits of the system flag, if the body cannot be decompressed and is kept as it came */
     int64_t come_ms;
-    struct lease *lease; /* of a popped message; otherwise NULL */
-    char *reason;        /* why handling it has failed the last time; may be NULL */
+    struct lease *lease;  /* of a popped message; otherwise NULL */
+    uint64_t key;         /* hash of the sharding key, with orderly=key */
+    struct list key_node; /* entry in the queue's keys; zeroed if it has none */
+    char *reason;         /* why handling it has failed the last time; may be NULL */
 
     /* Members for calling the handler: */
     union {
@@ -99,6 +103,9 @@ struct process_queue {
     struct net_timer renew;
     bool locked, locking; /* locking: a request for the lock is open, so the broker may grant it at any time */
     int64_t locked_ms, asked_ms;
+    _Atomic int64_t lock_end_ms; /* no handler may begin from then on; read on any thread */
+    struct keys *keys;           /* with orderly=key; otherwise NULL */
+    bool awaits_lock;            /* it was the turn of some keys while the lock was not held */
 };
 
 struct queue_limits {

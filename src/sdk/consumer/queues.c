@@ -9,6 +9,7 @@
 
 #include "os/clock.h"
 #include "sdk/blocks.h"
+#include "sdk/consumer/keys.h"
 
 #include <stdlib.h>
 
@@ -35,6 +36,9 @@ void held_free(struct held_message *h)
     net_timer_cancel(consumer_loop(h->q->k), &h->again);
     if (h->lease)
         lease_let_go(h->lease);
+    struct held_message *next = keys_remove(h);
+    if (next)
+        handle_first_of_key(next);
     crocket_message_free(h->m);
     crocket_message_free(h->original);
     free(h->reason);
@@ -109,7 +113,8 @@ void queue_join(struct consumer_subscription *topic, const crocket_queue *queue,
 {
     crocket_consumer *k = topic->k;
     struct process_queue *q = calloc(1, sizeof *q);
-    if (q == NULL) {
+    if (q == NULL || (k->by_key && (q->keys = keys_new()) == NULL)) {
+        free(q);
         balance_within(k, 1000);
         return;
     }
@@ -239,6 +244,7 @@ static void forget(struct process_queue *q)
     acks_forget(q);
     list_del(&q->node);
     free(q->asked);
+    free(q->keys);
     free(q);
     consumer_check_end(k);
 }

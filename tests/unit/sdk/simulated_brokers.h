@@ -60,7 +60,8 @@ static struct {
     bool slave_acts; /* the slave of a group without a master has id 0 */
     /* Gets pops and changes of their invisible time, after the latency; fd 0: the connection has closed. */
     void (*serve_consumer)(int fd, const struct rem_command *request);
-    bool hangs; /* a former master keeps its connections open, and does not answer */
+    bool serves_all; /* serve_consumer gets all requests to brokers that are not sends */
+    bool hangs;      /* a former master keeps its connections open, and does not answer */
     struct {
         int fd, port; /* fd 0: free */
         struct buf in, out;
@@ -283,6 +284,8 @@ static struct rem_command request;
 
 static inline bool is_of_consumer(const struct rem_command *r)
 {
+    if (sim.serves_all)
+        return r->code != REQ_SEND_MESSAGE_V2 && r->code != REQ_SEND_BATCH_MESSAGE;
     return r->code == REQ_POP_MESSAGE || r->code == REQ_CHANGE_MESSAGE_INVISIBLETIME;
 }
 
