@@ -90,7 +90,7 @@ check_shell() {
 
 # The types only of what users and packages run, and of the largest test in Python; the linter sees all tests.
 check_python() {
-    python_tools ruff==0.17.9 mypy==2.5.0 pytest==9.2.0 types-gdb==16.3.0.20260712 || return 1
+    python_tools ruff==0.17.9 mypy==2.5.0 pytest==9.2.0 kombu==5.7.0 types-gdb==16.3.0.20260712 || return 1
     scripts 'python3*' .py | xargs build/python/bin/ruff check || return 1
     for program in python/crocket $(scripts 'python3*' .py | grep -E '^(packaging|tools|tests/harness/runner)/'); do
         MYPYPATH=tools:tests:python build/python/bin/mypy --strict "$program" || return 1
