@@ -1,0 +1,121 @@
+"""The query of examples/keda/scaled-object.yaml counts each unfinished task of a group that pops once, in a cluster of three."""
+
+import json
+import os
+import sys
+import time
+import urllib.parse
+from pathlib import Path
+
+from harness.machines import until
+from harness.peers import start_cluster
+from harness.protocols.http_api import Connection, Json
+from harness.servers import START_S, crocket, lines, output, servers
+
+TOP = Path(__file__).resolve().parents[3]
+sys.path.append(str(TOP / "build/python-packages"))
+import yaml  # noqa: E402
+
+EXAMPLE = (TOP / "examples/keda/scaled-object.yaml").read_text()
+(TRIGGER,) = yaml.safe_load(EXAMPLE)["spec"]["triggers"]
+QUERY = TRIGGER["metadata"]["query"]
+PROMETHEUS, HOUR_S = "127.0.0.1:9090", 3600
+BEGAN = time.monotonic()
+
+
+def start_prometheus():
+    discovery = [{"url": "http://127.0.0.2:5557/targets", "refresh_interval": "1s"}]
+    job = {"job_name": "rocketmq", "scrape_interval": "1s", "http_sd_configs": discovery}
+    Path("prometheus.yml").write_text(json.dumps({"scrape_configs": [job]}))
+    servers.spawn("prometheus", f"--config.file=prometheus.yml --storage.tsdb.path=series --web.listen-address={PROMETHEUS}", os.environ.get("PROMETHEUS", "prometheus"))
+    until(lambda: servers.check() or "ready to receive" in servers["prometheus"].log(), START_S, "Prometheus starts")
+
+
+def query(text):
+    """Reads the response as KEDA does, which refuses several values. Returns None for an empty result."""
+    found = Connection(PROMETHEUS).call("GET", "/api/v1/query?" + urllib.parse.urlencode({"query": text})).good().json()["data"]["result"]
+    assert len(found) <= 1, found
+    return float(found[0]["value"][1]) if found else None
+
+
+def expect(tasks, what, brokers=9):
+    """Only scrapes that begin after this call count, so that an old value cannot pass."""
+    fresh = f"count(timestamp(up) > {time.time()})"
+    try:
+        until(lambda: query(fresh) == 9 and query("sum(up)") == brokers and query(QUERY) == tasks, 60, what, every=0.1)
+    except TimeoutError:
+        raise AssertionError(f"{what}: {query(QUERY)} instead of {tasks}, from {query('sum(up)')} brokers") from None
+    print(f"{time.monotonic() - BEGAN:3.0f} s: {what}: {tasks}", flush=True)
+
+
+def take(count):
+    handles = []
+
+    def has_all():
+        handles.extend(task["handle"] for task in worker.take("images", "resize", invisible=HOUR_S, max=count - len(handles), wait=1))
+        return len(handles) == count
+
+    until(has_all, START_S, f"the worker gets {count} tasks", every=0)
+    return handles
+
+
+def is_dead():
+    """A broker finds that a message has no attempts left when it is about to deliver it."""
+    assert not worker.take("images", "resize", wait=1)
+    return '"body"' in output("tail %DLQ%resize --from-beginning --end --json")
+
+
+def finish(handles):
+    worker.acknowledge("images", "resize", *handles)
+
+
+assert f"```yaml\n{EXAMPLE[EXAMPLE.index('apiVersion') :]}```" in (TOP / "docs/monitoring.md").read_text(), "the manual shows another file"
+start_cluster(metricsExporterType="PROM", httpPort=8082, slowMasterStepsAside=False)
+start_prometheus()
+worker = Json("127.0.0.2:8082", START_S)
+
+crocket("create topic images")
+expect(0, "a topic without messages")
+crocket("send images -q", input=lines(1, 12))
+expect(12, "a group that does not exist")
+crocket("create group resize --retries 1")
+expect(12, "a group that has never run")
+
+finish(take(3))
+expect(9, "a backlog")
+assert query('sum(rocketmq_consumer_lag_messages{consumer_group="resize"})') > 9, "replicas do report lags, which must not count"
+long_task, *others = take(9)
+expect(9, "tasks in flight")
+finish(others)
+expect(1, "one long task")
+long_task = worker.hide("images", "resize", long_task, HOUR_S)
+expect(1, "a long task that has got more time")
+
+worker.hide("images", "resize", long_task, 1)  # it has failed
+until(lambda: query('sum(crocket_group_lag{topic=~"%RETRY%.*"})') == 1, START_S, "the retry is due")
+expect(1, "a retry that is due")
+(retry,) = take(1)
+expect(1, "a retry in flight")
+worker.hide("images", "resize", retry, 1)
+until(is_dead, START_S, "the task is a dead letter", every=0)
+expect(0, "a dead letter")
+crocket("resend group resize")
+expect(1, "a dead letter that was resent")
+finish(take(1))
+expect(0, "no tasks")
+
+# The group still has a lag of 0 in its retry topic, and no offsets in the new topic.
+crocket("delete topic images --yes")
+crocket("create topic images")
+crocket("send images -q", input=lines(1, 12))
+expect(12, "queues that the group has never read")
+
+take(12)
+assert query('sum(crocket_group_lag{instance=~"127.0.0.1:.*"})'), "the machine that dies has none of the tasks"
+servers.pop(1).crash()
+expect(12, "tasks in flight after a failover", brokers=6)
+
+for number in (2, 3):
+    servers.pop(number).crash()
+expect(None, "no broker", brokers=0)
+assert TRIGGER["metadata"]["ignoreNullValues"] == "false", "KEDA would take that for 0, and stop busy workers"
