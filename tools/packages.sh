@@ -62,6 +62,7 @@ arping|cmd:arping|iputils-arping|iputils|iputils-arping|iputils
 pkgconf|cmd:pkg-config|pkgconf|pkgconf-pkg-config|pkgconf|pkgconf
 busybox|cmd:busybox|busybox-static|busybox|busybox|busybox
 nginx|any:/usr/lib/nginx/modules/ngx_stream_module.so:/usr/lib64/nginx/modules/ngx_stream_module.so:/usr/bin/nginx|nginx libnginx-mod-stream|nginx nginx-mod-stream|nginx nginx-mod-stream|nginx
+postgresql|any:/usr/bin/initdb:/usr/lib/postgresql/*/bin/initdb|postgresql|postgresql-server|postgresql|postgresql
 chromium|cmd:chromium|chromium|chromium|chromium|chromium
 skopeo|cmd:skopeo|skopeo|skopeo|skopeo|skopeo
 umoci|cmd:umoci|umoci||umoci|umoci

@@ -26,6 +26,7 @@ sdk_install_node;$L(examples|sdk)
 rust_if_possible;${L}sdk
 browser_install;$L(blocked|console|console_cluster|history)
 http_install;${L}http
+capture_install;${L}capture
 example_libraries;${L}examples
 python_install $clib_python_home $clib_python_files/requirements.txt;${E}wheel|${L}clib_python
 python_install $E2E_BUILD/collector $E2E_DIR/metrics/requirements.txt;${E}metrics

@@ -16,6 +16,7 @@
 #   gateway   the SDKs through nginx with TLS, by the configuration in the manual
 #   http      the HTTP port: curl, the HTTP SDKs of the clouds for Python, Node and Java, and a browser
 #   metrics   what monitoring gets, compared with RocketMQ's exporter and with what clients counted
+#   keda      the query of the example for KEDA, in a real Prometheus
 #   console   what the pages of the console ask and show
 #   console_cluster  the pages of three machines with an application at work
 #   history   a night of a cluster, as its consoles tell it in the morning
@@ -72,6 +73,7 @@
 #   clib_consume  its consumers, in groups with Java's
 #   clib_both  it and Java's client in one suite: every way to send, and groups over deaths of members and of the master
 #   examples  the programs of examples/, as they are
+#   capture   the examples for change capture and the outbox, with a real PostgreSQL, while machines die
 #   clib_python  what stands on it: the package for Python, and librocketmq.so with RocketMQ's package
 #   wheel     the wheel of that package on other versions of Python, with -X dev
 #

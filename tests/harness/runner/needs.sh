@@ -22,14 +22,15 @@ part_needs() {
     can_run "$part" "$@" || { chosen=$(say "$chosen" | grep -vE "$pattern"); return 1; }
 }
 
-# want_pyyaml: for program/openapi. A distribution's package would serve only the distribution's own Python.
+# want_pyyaml: for program/openapi and e2e-long/keda. A distribution's package would serve only the distribution's own Python.
 want_pyyaml() { [ -d build/python-packages/yaml ] || python3 -m pip install -q --target build/python-packages pyyaml==6.0.5; }
 
 install_for_chosen() {
-    ! any_chosen '^program/openapi$' || want_pyyaml
+    ! any_chosen '^(program/openapi|e2e-long/keda)$' || want_pyyaml
     part_needs cluster "$WITH_SCENARIO" python ip nft setarch
     part_needs fuzzing ^fuzzing/ clang fuzzer
     part_needs kubernetes ^kubernetes/ iptables busybox tzdata
+    part_needs capture ^e2e-long/capture postgresql ip
     part_needs e2e "$WITH_CLIENTS" $E2E_NEEDS || return 0
     for tool in $E2E_WANTS; do want "$tool"; done # one that cannot be had must not cost the others
     if (want_prometheus); then

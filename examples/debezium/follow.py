@@ -1,0 +1,39 @@
+"""Change capture: keeps the table customers_copy in step with customers. docs/change-capture.md explains it."""
+
+import json
+import signal
+import sys
+
+from psycopg_pool import ConnectionPool
+
+from crocket import Consumer, Message
+
+# Affects no row if a later change has been applied. A deleted row keeps its entry, so that a duplicate cannot bring it back.
+ADVANCE = """
+    INSERT INTO customers_applied AS applied VALUES (%(id)s, %(keep)s)
+    ON CONFLICT (id) DO UPDATE SET lsn = greatest(applied.lsn, excluded.lsn) WHERE applied.lsn < %(lsn)s
+"""
+SAVE = """
+    INSERT INTO customers_copy VALUES (%(id)s, %(name)s, %(notes)s)
+    ON CONFLICT (id) DO UPDATE SET name = excluded.name, notes = excluded.notes
+"""
+DELETE = "DELETE FROM customers_copy WHERE id = %(id)s"
+
+
+def apply(message: Message) -> None:
+    change = json.loads(message.body)
+    row, lsn = change["after"] or change["before"], change["source"]["lsn"]
+    # A transaction that was open during the snapshot ("r") has changes with lower positions than the snapshot.
+    keep = 0 if change["op"] == "r" else lsn
+    with pool.connection() as db:  # one transaction
+        if db.execute(ADVANCE, {"id": row["id"], "lsn": lsn, "keep": keep}).rowcount:
+            db.execute(DELETE if change["op"] == "d" else SAVE, row)
+
+
+signal.signal(signal.SIGTERM, lambda *_: sys.exit())
+with (
+    ConnectionPool("dbname=shop", min_size=4) as pool,
+    Consumer("customers-copy", "shop_public_customers", orderly=True, consumeFromWhere="CONSUME_FROM_FIRST_OFFSET") as consumer,
+):
+    consumer.consume(apply)  # if it raises an exception, the change is retried before the row's next one
+    consumer.wait()
