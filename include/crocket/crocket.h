@@ -308,6 +308,9 @@ CROCKET_API crocket_consumer *crocket_consumer_new(crocket_client *client, const
 /* Frees a consumer. Waits for running handlers, and saves the offsets. In a callback it does not wait, so other
  * handlers may still run for a moment. */
 CROCKET_API void crocket_consumer_free(crocket_consumer *consumer);
+/* For bindings to languages with exceptions: says that an error is about to end the consumer. Popped messages that the
+ * application has got and not finished then cost an attempt, as in a crash. Otherwise they go back without one. */
+CROCKET_API void crocket_consumer_crashed(crocket_consumer *consumer);
 
 /* Subscribes to messages of a topic. tags: "*" for all messages, or "a || b". May be called again to change the tags,
  * also while consuming: that replaces them, with a warning if the group now skips one of them. */
@@ -337,7 +340,7 @@ typedef enum crocket_result crocket_consume_fn(void *arg, crocket_message *messa
  * that is retried through the retry topic waits for the next higher delay level, and so for 2 h at most. */
 #define CROCKET_RETRY_AFTER_MS "__RETRY_AFTER_MS"
 /* Limits the popped messages that the application has at a time, in handlers, pending or polled. The consumer pops more
- * than that only if they can begin within about a second. 0: only consumeThreadMax limits handlers, and nothing polls. */
+ * than that only if they can begin within about a second. 0, the default: no limit but consumeThreadMax. */
 CROCKET_API void crocket_set_at_once(crocket_consumer *consumer, size_t messages);
 /* Starts to consume: calls fn for each message. */
 CROCKET_API bool crocket_consume(crocket_consumer *consumer, crocket_consume_fn *fn, void *arg,

@@ -315,6 +315,12 @@ class Consumer(Client):
                 self._closed = True
                 _resolve(self._waiting)
 
+    async def __aexit__(
+        self, kind: type[BaseException] | None, error: BaseException | None, trace: TracebackType | None
+    ) -> None:
+        self._sync._note_end(error)
+        await self.close()
+
     async def wait(self, timeout: float | None = None) -> None:
         """Wait until it is closed, or for so many seconds, while the handler gets messages."""
         if not self._closed:

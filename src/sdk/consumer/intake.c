@@ -249,6 +249,8 @@ void intake_go_on(crocket_consumer *k)
     }
 }
 
+/* ---- functions of the interface ---- */
+
 struct limiting {
     crocket_consumer *k;
     size_t at_once;
@@ -265,4 +267,16 @@ void crocket_set_at_once(crocket_consumer *k, size_t messages)
 {
     if (cores_usable(k->part.share, NULL))
         core_visit(k->part.core, set_at_once, &(struct limiting){k, messages});
+}
+
+static void note_crash(struct core *c, void *consumer)
+{
+    crocket_consumer *k = consumer;
+    k->intake.has_crashed = true;
+}
+
+void crocket_consumer_crashed(crocket_consumer *k)
+{
+    if (cores_usable(k->part.share, NULL))
+        core_visit(k->part.core, note_crash, k);
 }

@@ -14,6 +14,7 @@
 struct intake {
     int64_t at_once;            /* see crocket_set_at_once; 0: not set */
     bool has_pending;           /* a handler has returned without a result */
+    bool has_crashed;           /* see crocket_consumer_crashed */
     int64_t leases[LEASE_DONE]; /* their number in each stage */
     struct list waiting;        /* struct lease, oldest first */
 

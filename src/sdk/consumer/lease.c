@@ -148,6 +148,15 @@ void lease_give_back_unbegun(struct held_message *h)
     held_drop(h);
 }
 
+void lease_abandon(struct held_message *h)
+{
+    const struct lease *l = h->lease;
+    if (l && l->stage == LEASE_PENDING && h->q->k->intake.has_crashed)
+        lease_end(h, (struct pop_result){GIVE_BACK_MS, .reason = l->runs_alone ? RAN_ALONE : NULL});
+    else
+        pop_give_back(h);
+}
+
 /* ---- renewing ---- */
 
 /* Builds the new receipt handle as Java's client does. Returns false if the response does not allow that. */

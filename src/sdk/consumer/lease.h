@@ -52,6 +52,8 @@ void lease_let_go(struct lease *l);
 void lease_end(struct held_message *h, struct pop_result result);
 /* Gives back a message that the application has not begun to handle. Does nothing if it has. */
 void lease_give_back_unbegun(struct held_message *h);
+/* Gives back a message that has no result when its queue is given up. */
+void lease_abandon(struct held_message *h);
 /* Renews the queue's leases, gives back what has waited too long, and forgets what is overdue. Called each second. */
 void leases_look(struct process_queue *q, int64_t now_ms);
 

@@ -234,7 +234,7 @@ static void forget(struct process_queue *q)
     crocket_consumer *k = q->k;
     for (struct list *n; (n = list_pop(&q->held));) {
         if (q->pop)
-            pop_give_back(LIST_ENTRY(n, struct held_message, node));
+            lease_abandon(LIST_ENTRY(n, struct held_message, node));
         held_free(LIST_ENTRY(n, struct held_message, node));
     }
     acks_flush(q);

@@ -9,6 +9,7 @@ import sys
 import threading
 import time
 from collections import Counter
+from contextlib import suppress
 from pathlib import Path
 
 import crocket
@@ -114,6 +115,21 @@ def crashes_child():
     with crocket.Worker(NAME, NAME, at_once=3, **SHORT) as worker:
         worker.consume(handle)
         worker.wait()
+
+
+def raises():
+    """An exception that ends the loop counts as a crash, but sys.exit() does not."""
+    send(["poison"])
+    attempts = []
+    for error in SystemExit, KeyError, KeyError:
+        with suppress(error), crocket.Worker(NAME, NAME) as worker:
+            for message in worker:
+                attempts.append(message.reconsume_times)
+                raise error
+    with crocket.Worker(NAME, NAME) as worker:
+        worker.consume(attempts.append)
+        collect(1, f"%DLQ%{NAME}", "readers")
+    assert attempts == [0, 0, 1], attempts
 
 
 def stops(role="stops_child"):
