@@ -33,7 +33,7 @@ def apply(message: Message) -> None:
 signal.signal(signal.SIGTERM, lambda *_: sys.exit())
 with (
     ConnectionPool("dbname=shop", min_size=4) as pool,
-    Consumer("customers-copy", "shop_public_customers", orderly=True, consumeFromWhere="CONSUME_FROM_FIRST_OFFSET") as consumer,
+    Consumer("customers-copy", "shop_public_customers", orderly="key", consumeFromWhere="CONSUME_FROM_FIRST_OFFSET") as consumer,
 ):
     consumer.consume(apply)  # if it raises an exception, the change is retried before the row's next one
     consumer.wait()

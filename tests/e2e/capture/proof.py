@@ -162,6 +162,16 @@ def late_commits():
             wait(lambda: value(query), "an event with the same key waits")
 
 
+def rows_that_fail():
+    """With more rows than queues, some of the others are behind them in their queue."""
+    db.execute("ALTER TABLE customers_copy ADD CONSTRAINT refusal CHECK (name <> 'refused')")
+    db.execute("UPDATE customers SET name = 'refused' WHERE id < %s", [ROWS // 2])
+    db.execute("UPDATE customers SET name = 'later'")
+    others = f"SELECT count(*) FROM customers_copy WHERE name = 'later' AND id >= {ROWS // 2}"
+    wait(lambda: value(others) == ROWS // 2, "rows that fail hold up no other row")
+    db.execute("ALTER TABLE customers_copy DROP CONSTRAINT refusal")
+
+
 def messages(topic):
     return [json.loads(line) for line in crocket(f"tail {topic} --from-beginning --end --json").stdout.splitlines()]
 
@@ -211,6 +221,7 @@ start_python("follow", "follow.py")
 start_python("relay", "relay.py")
 snapshot_beside_an_open_transaction()
 db.execute("UPDATE customers SET name = 'keeps its large notes' WHERE id = -1")
+rows_that_fail()
 late_commits()
 await_in_step("at the start")
 
