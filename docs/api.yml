@@ -937,7 +937,7 @@ paths:
                   again: {type: boolean, description: It had been resent before}
   /api/dead-letter/resent:
     get:
-      summary: The dead letters of a group that have been resent, as ranges of offsets
+      summary: The dead letters of a group that have been resent or dropped, as ranges of offsets
       parameters:
         - {name: group, in: query, required: true, schema: {type: string}, example: mail}
       responses:
@@ -957,6 +957,33 @@ paths:
                         queue: {type: integer}
                         from: {type: integer}
                         to: {type: integer, description: Exclusive}
+  /api/dead-letters:
+    get:
+      summary: Counts the dead letters of a group by reason, without those that were resent or dropped
+      parameters:
+        - {name: group, in: query, required: true, schema: {type: string}, example: mail}
+      responses:
+        "200": {$ref: "#/components/responses/DeadSelection"}
+  /api/dead-letters/resend:
+    post:
+      summary: Resends the dead letters that a preview has counted
+      description: Works for about 2 s. Repeat it with the ranges of its response, until these are empty.
+      requestBody:
+        content:
+          application/json:
+            schema: {$ref: "#/components/schemas/DeadOrder"}
+      responses:
+        "200": {$ref: "#/components/responses/DeadSelection"}
+  /api/dead-letters/drop:
+    post:
+      summary: Drops the dead letters that a preview has counted, and records them in the discard journal
+      description: Works for about 2 s. Repeat it with the ranges of its response, until these are empty.
+      requestBody:
+        content:
+          application/json:
+            schema: {$ref: "#/components/schemas/DeadOrder"}
+      responses:
+        "200": {$ref: "#/components/responses/DeadSelection"}
   /api/group/create:
     post:
       summary: Creates a consumer group on all brokers
@@ -1343,6 +1370,30 @@ components:
     field: {name: field, in: query, description: "A value in a JSON body, such as customer.id=17; without = any value", schema: {type: string}}
     text: {name: text, in: query, description: Part of the body, schema: {type: string}}
   responses:
+    DeadSelection:
+      description: The dead letters that were counted, resent or dropped
+      content:
+        application/json:
+          schema:
+            required: [count, cleared, reasons, otherReasons, ranges]
+            properties:
+              count: {type: integer}
+              cleared: {type: integer, description: "Left out, because they were resent or dropped before"}
+              reasons:
+                type: array
+                description: The 100 most frequent
+                items:
+                  required: [reason, count, first, last]
+                  properties:
+                    reason: {type: string, description: Empty if the consumer gave none}
+                    count: {type: integer}
+                    first: {type: integer}
+                    last: {type: integer}
+              otherReasons: {type: integer, description: The number of dead letters with other reasons}
+              ranges: {$ref: "#/components/schemas/DeadRanges"}
+              before: {type: integer, description: "Of a preview: all its dead letters are older. Pass it on as \"to\""}
+              lacksMarks: {type: boolean, description: A broker may not remember which were resent}
+              incomplete: {type: string, description: Why dead letters may be missing from a count or preview}
     Session:
       description: The session
       content:
@@ -1432,6 +1483,27 @@ components:
               stays: {type: string, description: "Then also: why its server must not stop"}
               closed: {type: boolean, description: "Or else: it refuses all messages now, and its server can stop"}
   schemas:
+    DeadRanges:
+      type: array
+      description: The offsets that a preview has counted, or that a change has yet to look at
+      items:
+        required: [broker, queue, from, to]
+        properties:
+          broker: {type: string}
+          queue: {type: integer}
+          from: {type: integer}
+          to: {type: integer, description: Exclusive}
+    DeadOrder:
+      required: [group]
+      properties:
+        group: {type: string}
+        reason: {type: string, description: A part of the failure's reason}
+        exact: {type: boolean, description: '"reason" is the whole reason'}
+        from: {type: integer, description: "Only those that died at this time or later, in ms since 1970"}
+        to: {type: integer, description: Only those that died before this time}
+        rate: {type: integer, description: Resends at most so many each second}
+        preview: {type: boolean}
+        ranges: {$ref: "#/components/schemas/DeadRanges"}
     Finding:
       required: [kind, name, text, mend, words]
       properties:

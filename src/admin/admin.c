@@ -183,27 +183,33 @@ static int run_command(struct admin *a, const struct admin_command *c, struct dr
     return rc;
 }
 
-/* Runs a command with --dry-run. If it tried to change something, its own output is dropped, as that would say that the
- * change was made. */
+/* Runs a command with --dry-run. If it tried to change something, its own output would say that the change was made. That of a
+ * plain command is a summary, and is quoted. Those of mqadmin only repeat for each server what the list of changes says. */
 static int run_dry(struct admin *a, const struct admin_command *c, struct err *err)
 {
     struct dry_run d;
     struct capture capture;
-    struct buf text = {0};
+    struct buf own = {0}, text = {0};
     bool json = args_has(&a->args, "json");
     if (capture_begin(&capture, err))
         return -1;
     dry_run_begin(&d);
+    a->dry_run = &d;
     int rc = run_command(a, c, &d, err);
+    a->dry_run = NULL;
     dry_run_end(&d);
-    capture_end(&capture, &text);
+    capture_end(&capture, &own);
+    const bool has_summary = c->operand && d.held && rc == 0;
     if (d.ended)
         rc = 0;
-    if (d.held)
-        buf_clear(&text);
-    if (text.len == 0 && !(rc && (json || d.first == NULL)))
-        dry_run_write(&d, json, &text);
+    if (has_summary)
+        dry_run_write(&d, json, need_text(&own), &text);
+    else if (own.len && !d.held)
+        buf_add_str(&text, need_text(&own));
+    else if (!(rc && (json || d.first == NULL)))
+        dry_run_write(&d, json, STR_NULL, &text);
     fwrite(need_text(&text).ptr, 1, text.len, stdout);
+    buf_free(&own);
     buf_free(&text);
     dry_run_free(&d);
     return rc;

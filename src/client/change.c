@@ -109,6 +109,11 @@ static int list_groups(struct rmq_client *c, const struct rmq_change *change, st
     return 0;
 }
 
+int rmq_topic_members(struct rmq_client *c, struct str topic, struct rmq_members *out, struct err *err)
+{
+    return list_groups(c, &(struct rmq_change){.topic = topic}, out, err);
+}
+
 void rmq_find_missing(struct rmq_client *c, struct rmq_change *change, const char *near)
 {
     struct rmq_client brief;

@@ -49,6 +49,9 @@ bool rmq_change_is_partial(const struct rmq_client *c);
 /* Only fills change->missed, for a warning. near: only the cluster of the broker at this address; may be NULL. */
 void rmq_find_missing(struct rmq_client *c, struct rmq_change *change, const char *near);
 
+/* Lists the replica groups that may have messages of a topic, also those that are away. */
+int rmq_topic_members(struct rmq_client *c, struct str topic, struct rmq_members *out, struct err *err);
+
 struct rmq_tally {
     const char *outcome; /* follows "1 of 3" in the error; NULL: "brokers were not changed" */
     bool spreads;        /* machines of --peers pass the request on; implied by the key of a change */

@@ -191,10 +191,10 @@ static int offer_resent(struct queue_job *j, struct err *err)
     struct rmq_resent resent;
     if (rmq_resent(here.client, here.name, j->listed.group, &resent, err))
         return -1;
-    JSON_EACH(run, resent.runs) {
-        j->listed.from = json_i64(run, "from", 0);
-        j->listed.to = json_i64(run, "to", 0);
-        if (json_i64(run, "queue", 0) == j->queue.id && offer_rest(j, &(int64_t){0}, err))
+    for (size_t i = 0; i < resent.run_count; i++) {
+        j->listed.from = resent.runs[i].from;
+        j->listed.to = resent.runs[i].to;
+        if (resent.runs[i].queue_id == j->queue.id && offer_rest(j, &(int64_t){0}, err))
             return -1;
     }
     return resent.count ? rmq_keep_resent(there.client, there.name, j->listed.group, err) : 0;

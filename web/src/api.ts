@@ -253,6 +253,24 @@ export interface Resent {
   items: { broker: string; queue: number; from: number; to: number }[];
 }
 
+export interface DeadReason {
+  reason: string;
+  count: number;
+  first: number;
+  last: number;
+}
+
+export interface DeadSelection {
+  count: number;
+  cleared: number;
+  reasons: DeadReason[];
+  otherReasons: number;
+  ranges: Resent["items"];
+  lacksMarks: boolean;
+  before?: number;
+  incomplete?: string;
+}
+
 export interface Tail {
   items: Message[];
   errors: string[];
@@ -432,7 +450,7 @@ export interface Happenings {
 
 export type Parameters = Record<string, string | number | boolean | undefined>;
 /** The body of a change. */
-export type Given = Record<string, Parameters[string] | Record<string, string> | RetryPolicy>;
+export type Given = Record<string, Parameters[string] | Record<string, string> | RetryPolicy | object[]>;
 
 export function query(parameters: Parameters): string {
   const given = Object.entries(parameters).filter(([, value]) => value !== undefined && value !== "");

@@ -11,7 +11,7 @@
 #include <stdio.h>
 
 static const struct admin_table *const tables[] = {&plain_topic_commands, &plain_group_commands, &plain_user_commands,
-                                                   &plain_dead_letter_commands};
+                                                   &plain_skip_commands, &plain_dead_selection_commands};
 
 static const char *kind_of(const struct admin_command *c)
 {
@@ -28,6 +28,8 @@ int admin_plain_main(int argc, char **argv)
         for (const struct admin_command *c = tables[t]->commands; c < tables[t]->commands + tables[t]->count; c++)
             if (str_eqz(str_make(c->name, strcspn(c->name, " ")), verb))
                 all[n++] = c;
+    if (n == 1 && strcmp(all[0]->name, verb) == 0) /* it is only for one kind, and does not name it */
+        return argc > 1 && argv[1][0] == '-' && helps ? admin_print_help(all[0]) : admin_run_line(all[0], argc, argv);
     for (size_t i = 0; i < n; i++) {
         if (argc > 1 + helps && strcmp(argv[1 + helps], kind_of(all[i])) == 0)
             return helps ? admin_print_help(all[i]) : admin_run_line(all[i], argc - 1, argv + 1);
@@ -95,15 +97,21 @@ static int check_not_empty(const struct args *args, struct err *err)
     return 0;
 }
 
-int plain_begin(struct plain *p, struct admin *a, struct err *err)
+const char *plain_operand(struct admin *a, const char *kind, struct err *err)
 {
     const struct args *args = &a->args;
+    if (args->plain_count != 1 || str_blank(str_from(args->plain[0]))) {
+        err_fill(err, ARGS_WRONG, "name one %s: crocket %s NAME", kind, a->command->name);
+        return NULL;
+    }
+    return check_not_empty(args, err) ? NULL : need(arena_strz(&a->client.arena, str_trim(str_from(args->plain[0]))));
+}
+
+int plain_begin(struct plain *p, struct admin *a, struct err *err)
+{
     *p = (struct plain){a, kind_of(a->command)};
-    if (args->plain_count != 1 || str_blank(str_from(args->plain[0])))
-        return err_set(err, ARGS_WRONG, "name one %s: crocket %s NAME", p->kind, a->command->name);
-    if (check_not_empty(args, err) || plain_planner(a, &p->planner, err))
+    if ((p->name = plain_operand(a, p->kind, err)) == NULL || plain_planner(a, &p->planner, err))
         return -1;
-    p->name = need(arena_strz(&a->client.arena, str_trim(str_from(args->plain[0]))));
     p->cluster = p->planner.cluster;
     p->masters = p->planner.masters;
     p->planner.resends = true;
@@ -231,6 +239,18 @@ void plain_print_warnings(struct plan *plan)
 {
     for (; plan->warnings; plan->warnings = plan->warnings->next)
         admin_warn(plan->warnings->text);
+}
+
+int plain_end_list(struct admin *a, const char *missed)
+{
+    if (a->out.json)
+        jw_members(&a->out.w, JW_BOOL("complete", missed == NULL), JW("incomplete", missed));
+    if (missed) {
+        admin_warn(PLAIN_TEXT(a, "this list is incomplete: %s", missed));
+        a->exit_code = 1;
+    }
+    a->client.has_listed = false; /* there is no need for the general warning */
+    return 0;
 }
 
 int plain_result(struct plain *p, const char *result)

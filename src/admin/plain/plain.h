@@ -9,7 +9,7 @@
 #include "admin/plain/words.h"
 
 extern const struct admin_table plain_topic_commands, plain_group_commands, plain_user_commands;
-extern const struct admin_table plain_dead_letter_commands;
+extern const struct admin_table plain_skip_commands, plain_dead_selection_commands;
 
 #define OPT_PLAIN_CLUSTER "c", "cluster", "CLUSTER", false, "the cluster, if the name servers know several"
 #define OPT_ATTRIBUTE                                                                                                  \
@@ -26,7 +26,9 @@ struct plain {
 
 /* Finds the cluster and its masters, for a command with OPT_PLAIN_CLUSTER or one that takes all clusters. */
 int plain_planner(struct admin *a, struct planner *out, struct err *err);
-/* Reads the name, and does that. */
+/* Returns the name that follows the command; NULL with err, also if an option is empty. kind: such as "group". */
+const char *plain_operand(struct admin *a, const char *kind, struct err *err);
+/* Reads the name, and does what plain_planner does. */
 int plain_begin(struct plain *p, struct admin *a, struct err *err);
 /* The same, and reads p->plan. Unless may_lack, a master must have it. */
 int plain_find(struct plain *p, struct admin *a, enum plan_kind kind, bool may_lack, struct err *err);
@@ -55,6 +57,8 @@ const char *plain_new_secret(struct admin *a, struct err *err); /* user.c; NULL:
 int plain_result(struct plain *p, const char *result);
 /* Prints the result of "set", with old and new values. Returns 0. */
 int plain_print_changes(struct plain *p);
+/* Ends a list. missed: why it may be incomplete, which makes the exit code 1; NULL: it is complete. Returns 0. */
+int plain_end_list(struct admin *a, const char *missed);
 void plain_print_warnings(struct plan *plan); /* and forgets them */
 #define PLAIN_TEXT(a, ...) ((const char *)need(arena_printf(&(a)->client.arena, __VA_ARGS__)))
 

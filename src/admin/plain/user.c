@@ -128,7 +128,8 @@ static int print_user(struct plain *p, const char *result)
         output_str(&p->a->out, "secret:", "secret", str_from(p->a->secret));
     if (!p->a->out.json) /* JSON is dropped if the change turns out to have missed a broker */
         *p->a->secret = '\0';
-    if (read_policy(p, p->plan.holders ? &plan_holder(&p->plan)->broker : p->masters.items, &now, IGNORED) == 0)
+    if (!p->a->dry_run && /* the brokers still have the old permissions */
+        read_policy(p, p->plan.holders ? &plan_holder(&p->plan)->broker : p->masters.items, &now, IGNORED) == 0)
         print_policy(p, &now);
     if (args_has(&p->a->args, "super") || plan_any_has(&p->plan, SET_USER_TYPE, "Super"))
         output_line(&p->a->out, "It is a super user: no permission limits it.");

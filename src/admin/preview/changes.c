@@ -194,7 +194,6 @@ static const struct change_row {
     {REQ_DELETE_GROUP_FROM_TOPIC, "delete", "offsets of group", "group"},
     {REQ_SET_FIRST_OFFSETS, "set", "start of group", "group"},
     {REQ_SKIP_BLOCKER, "skip", "message", "msgId"},
-    {REQ_MARK_RESENT, "mark", "dead letter of group", "consumerGroup", .brief = true},
     {REQ_ADD_GROUP_STARTS, "copy", "start times of groups", NULL},
     {REQ_GIVE_UP_RETAINED, "discard", "retained messages of topic", "topic", .brief = true},
     {REQ_LET_GO, "remove", "emptied topic", "topic", .brief = true},

@@ -97,6 +97,14 @@ static int hold(void *arg, struct rmq_client *client, const char *address, struc
     return d->ended ? err_set(err, ECANCELED, "the dry run ends here") : RMQ_HOLD;
 }
 
+void dry_run_note(struct dry_run *d, const char *address, const char *verb, const char *kind, struct str name)
+{
+    struct change *last = d->last;
+    d->held = true;
+    change_add(&(struct held){d, .address = address}, verb, kind, name);
+    join_last(d, last);
+}
+
 void dry_run_begin(struct dry_run *d)
 {
     memset(d, 0, sizeof *d);
@@ -123,7 +131,7 @@ static const struct change *next_real(const struct change *c)
     return c;
 }
 
-static void write_json(const struct dry_run *d, struct buf *out)
+static void write_json(const struct dry_run *d, struct str summary, struct buf *out)
 {
     struct jw w = jw_to(out);
     jw_begin_object(&w);
@@ -147,6 +155,10 @@ static void write_json(const struct dry_run *d, struct buf *out)
         jw_end_object(&w);
     }
     jw_end_array(&w);
+    if (summary.len) {
+        jw_key(&w, STR_LIT("summary"));
+        jw_raw(&w, str_trim(summary));
+    }
     jw_end_object(&w);
     buf_add_lit(out, "\n");
 }
@@ -183,14 +195,18 @@ static void write_change(const struct change *c, struct buf *out)
     }
 }
 
-void dry_run_write(const struct dry_run *d, bool json, struct buf *out)
+void dry_run_write(const struct dry_run *d, bool json, struct str summary, struct buf *out)
 {
     if (json) {
-        write_json(d, out);
+        write_json(d, summary, out);
         return;
     }
     const struct change *first = next_real(d->first);
     for (const struct change *c = first; c; c = next_real(c->next))
         write_change(c, out);
+    if (summary.len)
+        buf_add_lit(out, "The real command would print:\n");
+    for (struct str line; summary.len && str_split(&summary, '\n', &line);)
+        buf_printf(out, "%s%.*s\n", line.len ? "    " : "", STR_ARG(line));
     buf_printf(out, "Dry run: nothing %s.\n", first ? "was changed" : "would change");
 }

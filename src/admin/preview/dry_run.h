@@ -31,7 +31,10 @@ struct dry_run {
 /* Makes the client list requests that would change something, instead of sending them, until dry_run_end. */
 void dry_run_begin(struct dry_run *d);
 void dry_run_end(struct dry_run *d);
-void dry_run_write(const struct dry_run *d, bool json, struct buf *out);
+/* Lists a change that the command does not even request in a dry run. */
+void dry_run_note(struct dry_run *d, const char *address, const char *verb, const char *kind, struct str name);
+/* summary: what the command has printed, as lines or as a JSON object; may be empty. */
+void dry_run_write(const struct dry_run *d, bool json, struct str summary, struct buf *out);
 void dry_run_free(struct dry_run *d);
 
 /* ---- for changes.c, which describes the effect of each request ---- */

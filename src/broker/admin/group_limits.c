@@ -5,6 +5,7 @@
 #include "broker/group/subscription_group.h"
 #include "broker/loop/handover.h"
 #include "model/attributes.h"
+#include "model/rate.h"
 #include <stdio.h>
 
 static bool will_have(const struct group_config *now, const struct group_config *request, const char *plus_name)
@@ -42,7 +43,7 @@ bool group_limits_check(struct broker *b, const struct group_config *request, st
     struct str rate = attribute_of(a, "+consume.rate"), window = attribute_of(a, "+consume.window");
     struct consumer_group_info info;
     int64_t size;
-    if (!str_is_null(rate) && group_rate_of(rate) <= 0)
+    if (!str_is_null(rate) && rate_per_second(rate) <= 0)
         return refuse(no, REFUSED_INVALID_PARAMETER,
                       "consume.rate cannot be '%.*s': it is a number of messages from 1 on, per second (100), minute "
                       "(20/min) or hour (5/h). To stop a group: crocket pause group",

@@ -39,6 +39,8 @@ MUST_USE bool discard_clone(struct broker *b, struct str from_group, struct str 
                             struct refusal *no);
 /* Records what each group has not consumed of a topic. False: out of memory. */
 MUST_USE bool discard_unread(struct broker *b, struct str topic, enum discard_reason reason, const char *detail);
+/* Records an order whose ranges are sorted, and not in the journal yet. False: out of memory. */
+MUST_USE bool discard_order_of(struct broker *b, const struct discard *ranges, size_t count);
 /* Makes the ranges of an order one record for each topic and reason, durably. They reach the replicas with the changed
  * table, before the operator gets the response. */
 MUST_USE bool discard_order_is_kept(struct broker *b, struct refusal *no);

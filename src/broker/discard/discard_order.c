@@ -7,6 +7,7 @@
 #include "base/array.h"
 #include "broker/broker_int.h"
 #include "broker/discard/discard.h"
+#include "broker/discard/discard_consumers.h"
 #include <stdlib.h>
 
 static bool collect(struct discard_order *o, const struct discard *d)
@@ -102,6 +103,19 @@ static void pack(struct packing *p, const struct discard *d)
     discard_ranges_add(&p->ranges, d, p->count++ ? &p->last : NULL);
     p->record.count += d->to - d->from;
     p->last = *d;
+}
+
+bool discard_order_of(struct broker *b, const struct discard *ranges, size_t count)
+{
+    struct packing p = {b};
+    for (size_t i = 0; i < count; i++)
+        if (discard_ranges_take(ranges[i].group))
+            pack(&p, &ranges[i]);
+        else
+            discard_note(b, &ranges[i]);
+    end_record(&p);
+    buf_free(&p.ranges);
+    return !p.failed;
 }
 
 /* The beginning of a range, up to where the journal either has all of it or none. */

@@ -3,6 +3,7 @@
 #include "broker/group/subscription_group_int.h"
 #include "model/attributes.h"
 #include "model/lane.h"
+#include "model/rate.h"
 #include <stdlib.h>
 
 enum { LITE_QUOTA = 2000, HANDOVER_S = 20 };
@@ -39,27 +40,12 @@ static bool is_true(struct attributes a, const char *name)
     return str_ieq(attribute_of(a, name), STR_LIT("true"));
 }
 
-double group_rate_of(struct str text)
-{
-    static const struct {
-        const char *unit;
-        int seconds;
-    } units[] = {{"", 1}, {"/s", 1}, {"/min", 60}, {"/h", 3600}};
-    for (size_t i = 0; i < sizeof units / sizeof units[0]; i++) {
-        struct str unit = str_from(units[i].unit);
-        int64_t n;
-        if (text.len > unit.len && str_ends(text, unit) && str_to_i64(str_make(text.ptr, text.len - unit.len), &n))
-            return n > 0 && n <= INT32_MAX ? (double)n / units[i].seconds : 0;
-    }
-    return 0;
-}
-
 static void take_limits(struct group *g, const struct group_config *c)
 {
     struct arena arena = {0};
     struct attributes a = attributes_of(c);
     int32_t window = number(a, "consume.window", 0);
-    atomic_store(&g->rate, group_rate_of(attribute_of(a, "consume.rate")));
+    atomic_store(&g->rate, rate_per_second(attribute_of(a, "consume.rate")));
     atomic_store(&g->window, window > 0 ? window : 0);
     int32_t limit = number(a, "handover.limit", HANDOVER_S);
     bool calm = str_eqz(attribute_of(a, "handover"), "calm");

@@ -57,7 +57,6 @@ static inline void group_set_hold(struct group *g, enum hold_reason reason, bool
         atomic_fetch_and(&g->holds, ~(1u << reason));
 }
 
-double group_rate_of(struct str text); /* returns the messages per second of a value of consume.rate; 0: invalid */
 
 /* Returns the text for RETRY_RULE_FIELD, which stays valid; null: nothing binds. g may be NULL. */
 static inline struct str group_retry_rule(const struct group *g)

@@ -94,9 +94,10 @@ static bool mark_resent(struct pending_intake *s)
 {
     const struct msg *found = &s->search.found.m;
     char name[RETRY_TOPIC_SIZE];
+    const struct dead_letters letter = {s->args->group, found->queue_id, &found->queue_offset, 1};
     struct arena a = {0};
     bool ok = !str_eq(found->topic, dead_letter_topic_name(name, s->args->group)) ||
-              resent_mark(s->b, s->caller, s->args->group, found->queue_id, found->queue_offset, &a, s->no);
+              resent_mark(s->b, s->caller, &letter, &a, s->no);
     arena_free(&a);
     return ok;
 }

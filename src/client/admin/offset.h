@@ -130,6 +130,8 @@ struct rmq_queue_offsets {
 /* Resets the offsets of all queues of the topic, whether consumers are connected or not. After an error, *out has the
  * queues that were reset. */
 int rmq_reset_offsets(struct rmq_client *c, const struct rmq_reset *r, struct rmq_queue_offsets *out, struct err *err);
+/* Returns the offsets that such a reset with `force` would set, and changes nothing. */
+int rmq_reset_targets(struct rmq_client *c, const struct rmq_reset *r, struct rmq_queue_offsets *out, struct err *err);
 /* Sets the offset of one queue. */
 int rmq_reset_queue(struct rmq_client *c, const struct rmq_reset *r, const struct rmq_queue *q, int64_t offset,
                     struct err *err);

@@ -70,9 +70,12 @@ int rmq_find_key_at(struct rmq_client *c, const char *address, const struct rmq_
 
 /* Sends dead letters back to the consumers of their group. Memory, errors and threads as in client.h. */
 
-/* The dead letters of a group on one broker that have been resent. */
+/* The dead letters of a group on one broker that have been resent or dropped. */
 struct rmq_resent {
-    const struct json *runs; /* of objects with queue, from and to; NULL: the broker does not remember them */
+    struct rmq_run {
+        int64_t queue_id, from, to;
+    } *runs; /* sorted; none if the broker does not remember them */
+    size_t run_count;
     int64_t count;
 };
 int rmq_resent(struct rmq_client *c, struct str broker_name, struct str group, struct rmq_resent *out, struct err *err);
@@ -90,6 +93,18 @@ int rmq_check_retries(struct rmq_client *c, const char *address, struct str grou
  * attempts again.
  */
 int rmq_resend(struct rmq_client *c, struct str group, const struct rmq_found *dead, struct err *err);
+/* Like rmq_resend, but the caller has to mark the letter afterwards. */
+int rmq_resend_unmarked(struct rmq_client *c, struct str group, const struct rmq_found *dead, struct err *err);
+struct rmq_letters {
+    struct str group;
+    const struct rmq_queue *queue;
+    const int64_t *offsets; /* ascending, and at least one */
+    size_t count;
+};
+/* Releases up to 0.6 mark only the first letter. */
+int rmq_mark_resent(struct rmq_client *c, const struct rmq_letters *which, struct err *err);
+/* Returns when the marks and their record in the discard journal outlast a restart and a failover. */
+int rmq_drop_letters(struct rmq_client *c, const struct rmq_letters *which, struct err *err);
 /* Like rmq_resend, with another body. Consumers that pull get all attempts again, too. */
 int rmq_resend_changed(struct rmq_client *c, struct str group, const struct rmq_found *dead, struct str body,
                        struct err *err);

@@ -80,7 +80,7 @@ async function main() {
 
     await page.reload();
     await button("Resend once more");
-    await button("Resend all shown: 0 …");
+    await page.waitForSelector("::-p-text(Waiting: 0)");
     await picture("resent");
   } finally {
     await browser.close();

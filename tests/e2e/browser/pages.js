@@ -30,7 +30,7 @@ const messages = [
 
 const shown = ['{\n  "id": 9007199254740993,', '"price": 12.50,', '"empty": {},', '"text": "a, \\"b\\": {"\n}'];
 
-const pages = ["overview", "topics", `topic?name=${long}`, "groups", `group?name=${long}`, `messages?topic=${long}`, `tail?topic=${long}`, "dead", "discards", "trash", "brokers", "scaling", "help", "help?q=disk", "help?name=cluster", "help?name=configuration"];
+const pages = ["overview", "topics", `topic?name=${long}`, "groups", `group?name=${long}`, `messages?topic=${long}`, `tail?topic=${long}`, "dead", `dead?group=${failing}`, "discards", "trash", "brokers", "scaling", "help", "help?q=disk", "help?name=cluster", "help?name=configuration"];
 
 /** Waits until the page has this text. @param {Page} page @param {string} text @param {string} [where] */
 async function says(page, text, where = "body") {
@@ -112,11 +112,12 @@ async function linksLead(page) {
 /** All dead letters go back only after a question, and keys stay there. @param {Page} page */
 async function asksBeforeItResends(page) {
   await page.goto(`${url}/#/dead?group=${failing}`);
-  await (await page.waitForSelector("::-p-xpath(//button[starts-with(., 'Resend all shown')])"))?.focus();
+  await (await page.waitForSelector("button[value=resend]"))?.focus();
   await page.keyboard.press("Enter");
-  await says(page, "The group gets these messages again", "main .choices");
+  await says(page, "The group gets these messages again", "main .preview");
+  await (await page.waitForSelector(".preview button"))?.focus();
   await page.keyboard.press("Enter");
-  await says(page, " resent, ", "main .choices"); // or failed: its consumers are gone
+  await says(page, "Dead letters resent", "main");
   assert.notStrictEqual(await page.evaluate(() => document.activeElement?.tagName), "BODY");
 }
 

@@ -190,9 +190,41 @@ static void dead_letters_hold_until_they_are_resent(void **state)
     put("%DLQ%G", 4);
     assert_int_equal(held("%DLQ%G", "G"), 0);
     for (size_t i = 0; i < 4; i++) {
-        assert_true(resent_mark(bare.b, &bare_caller, G, 0, resent[i], &a, &no));
+        assert_true(resent_mark(bare.b, &bare_caller, &(struct dead_letters){G, 0, &resent[i], 1}, &a, &no));
         assert_int_equal(held("%DLQ%G", "G"), first[i]);
     }
+    arena_free(&a);
+}
+
+/* In any order, and also twice. Runs that touch become one. */
+static void marks_cover_exactly_the_letters_that_were_named(void **state)
+{
+    enum { LETTERS = 60 };
+    bool is_named[LETTERS + 1] = {0};
+    struct arena a = {0};
+    put("%DLQ%G", LETTERS);
+    for (int step = 17; step > 0; step -= 2) {
+        int64_t offsets[LETTERS];
+        struct dead_letters which = {G, 0, offsets};
+        size_t n, marked = 0, named = 0;
+        for (int64_t at = step; at < LETTERS; at += step) {
+            offsets[which.count++] = at;
+            is_named[at] = true;
+        }
+        assert_true(resent_mark(bare.b, &bare_caller, &which, &a, &no));
+        const struct resent_run *runs = resent_runs_of(bare.b, STR_LIT("%DLQ%G"), &a, &n);
+        for (const struct resent_run *r = runs; r < runs + n; r++) {
+            assert_false(is_named[r->from - 1] || is_named[r->to]);
+            for (int64_t at = r->from; at < r->to; at++, marked++)
+                assert_true(is_named[at]);
+        }
+        for (size_t at = 0; at < LETTERS; at++)
+            named += is_named[at];
+        assert_int_equal(marked, named);
+        assert_int_equal(held("%DLQ%G", "G"), 0);
+    }
+    assert_false(resent_mark(bare.b, &bare_caller, &(struct dead_letters){G, 0, (int64_t[]){0, LETTERS}, 2}, &a, &no));
+    assert_int_equal(held("%DLQ%G", "G"), 0);
     arena_free(&a);
 }
 
@@ -472,6 +504,7 @@ int main(void)
         TEST(of_the_system_groups_only_the_mirror_holds),
         TEST(system_topics_count_as_read),
         TEST(dead_letters_hold_until_they_are_resent),
+        TEST(marks_cover_exactly_the_letters_that_were_named),
         TEST(retries_are_held_without_an_offset),
         TEST(a_group_holds_what_was_stored_since_its_start),
         TEST(a_new_topic_is_held_until_its_groups_are_known),

@@ -119,6 +119,7 @@ enum api_effect {
     X("/api/group/holders", api_holders, API_READS)                                                                    \
     X("/api/messages", api_messages, API_READS)                                                                        \
     X("/api/dead-letter/resent", api_resent, API_READS)                                                                \
+    X("/api/dead-letters", api_dead_reasons, API_READS)                                                                \
     X("/api/message/body", api_body, API_READS)                                                                        \
     X("/api/tail", api_tail, API_READS)                                                                                \
     X("/api/trace", api_trace, API_READS)                                                                              \
@@ -143,6 +144,8 @@ enum api_effect {
     X("/api/message/send", api_send, API_ACTS)                                                                         \
     X("/api/message/consume", api_consume, API_ACTS)                                                                   \
     X("/api/dead-letter/resend", api_resend, API_ACTS)                                                                 \
+    X("/api/dead-letters/resend", api_resend_selected, API_ACTS)                                                       \
+    X("/api/dead-letters/drop", api_drop_selected, API_ACTS)                                                           \
     X("/api/users", api_users, API_READS)                                                                              \
     X("/api/user/create", api_create_user, API_CLUSTER) /* body: name, secret, role (listed in api_users.c) */         \
     X("/api/user/change", api_change_user, API_CLUSTER) /* body: name, secret */                                       \

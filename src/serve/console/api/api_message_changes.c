@@ -95,7 +95,7 @@ int api_resend(struct api *a)
     if (str_is_null(group) || str_is_null(id) || rmq_find_dead_letter(a->client, group, id, &dead, &a->err))
         return -1;
     if (dead.is_resent && json_bool(a->given, "once", false))
-        return err_set(&a->err, EEXIST, "dead letter %.*s has been resent already", STR_ARG(id));
+        return err_set(&a->err, EEXIST, "dead letter %.*s has been resent already, or dropped", STR_ARG(id));
     if (str_is_null(body) ? rmq_resend(a->client, group, &dead, &a->err)
                           : rmq_resend_changed(a->client, group, &dead, body, &a->err))
         return -1;
@@ -115,9 +115,9 @@ int api_resent(struct api *a)
     jw_karray(&a->out, "items");
     for (size_t i = 0; i < brokers.count; i++)
         if (rmq_resent(a->client, brokers.items[i].name, group, &resent, IGNORED) == 0)
-            JSON_EACH(run, resent.runs)
-                jw_object(&a->out, JW("broker", brokers.items[i].name), JW("queue", json_i64(run, "queue", 0)),
-                          JW("from", json_i64(run, "from", 0)), JW("to", json_i64(run, "to", 0)));
+            for (size_t k = 0; k < resent.run_count; k++)
+                jw_object(&a->out, JW("broker", brokers.items[i].name), JW("queue", resent.runs[k].queue_id),
+                          JW("from", resent.runs[k].from), JW("to", resent.runs[k].to));
     jw_end_array(&a->out);
     return 0;
 }

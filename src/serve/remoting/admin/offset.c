@@ -1,5 +1,5 @@
 /* Administration of consumer offsets: reset them, copy them to another group, find the smallest one, skip a message,
- * and mark dead letters as resent. */
+ * and mark dead letters as resent or drop them. */
 #include "broker/admin/blocked_queue.h"
 #include "broker/admin/offset_admin.h"
 #include "broker/send/resent.h"
@@ -94,16 +94,42 @@ static bool handle_keep_marks(struct rem_request *rq, const void *header, struct
     return resent_keep(face_of(rq)->broker, CALLER(rq), h->consumer_group, no);
 }
 
+static bool read_letters(struct rem_request *rq, const struct mark_resent_req *h, struct dead_letters *out,
+                         struct refusal *no)
+{
+    enum { BODY_MAX = 256 * 1024 };
+    struct str rest = rq->cmd->body, item;
+    if (rest.len > BODY_MAX)
+        return refuse(no, REFUSED_INVALID_PARAMETER, "too many dead letters for one request");
+    int64_t *offsets = arena_alloc(rq->arena, (rest.len / 2 + 2) * sizeof *offsets);
+    if (offsets == NULL)
+        return refuse(no, REFUSED_SYSTEM_ERROR, "out of memory for the offsets of dead letters");
+    offsets[0] = h->offset;
+    *out = (struct dead_letters){h->consumer_group, h->queue_id, offsets, 1};
+    while (str_item(&rest, ',', &item))
+        if (!str_to_i64(item, &offsets[out->count++]))
+            return refuse(no, REFUSED_INVALID_PARAMETER, "the body must be offsets, separated by commas");
+    return true;
+}
+
 static bool handle_mark(struct rem_request *rq, const void *header, struct jw *w, struct refusal *no)
 {
-    const struct mark_resent_req *h = header;
-    return resent_mark(face_of(rq)->broker, CALLER(rq), h->consumer_group, h->queue_id, h->offset, rq->arena, no);
+    struct dead_letters which;
+    return read_letters(rq, header, &which, no) && resent_mark(face_of(rq)->broker, CALLER(rq), &which, rq->arena, no);
+}
+
+static bool handle_drop(struct rem_request *rq, const void *header, struct jw *w, struct refusal *no)
+{
+    struct dead_letters which;
+    return read_letters(rq, header, &which, no) &&
+           dead_letters_drop(face_of(rq)->broker, CALLER(rq), &which, rq->arena, no);
 }
 
 static const struct rem_op rows[] = {
     {REM_CODE(SKIP_BLOCKER), FACE_MEMBERS(handle_skip), .lane = REM_LANE_WORKER, .operation = OP_QUEUES},
     {REM_CODE(GET_RESENT), FACE_MEMBERS(handle_resent), .lane = REM_LANE_WORKER, .operation = OP_QUEUES},
     {REM_CODE(MARK_RESENT), FACE_WRITE(handle_mark), .lane = REM_LANE_WORKER, .operation = OP_QUEUES},
+    {REM_CODE(DROP_DEAD_LETTERS), FACE_WRITE(handle_drop), .lane = REM_LANE_WORKER, .operation = OP_QUEUES},
     {REM_CODE(KEEP_RESENT), FACE_WRITE(handle_keep_marks), .lane = REM_LANE_WORKER, .operation = OP_QUEUES},
     {REM_CODE(INVOKE_BROKER_TO_RESET_OFFSET), FACE_MEMBERS(handle_reset), .lane = REM_LANE_WORKER,
      .operation = OP_QUEUES},

@@ -162,7 +162,7 @@ KINDS = (
         "a consumer fails, and its group allows one attempt",
         ("dead-letters",),
         fail,
-        "logs say why they failed",
+        "To see why they failed",
         send_back,
         lasts_s=0,
     ),

@@ -40,6 +40,7 @@ static const struct {
      "{'clientID':<client>,'heartbeatFingerprint':(fingerprint),'producerDataSet':[{'groupName':<producerGroup>}],'consumerDataSet':[{'groupName':<group>,'consumeType':'CONSUME_PASSIVELY','messageModel':'CLUSTERING','consumeFromWhere':<where>,'subscriptionDataSet':[" SUBSCRIPTION
      "]}]}"},
     {REQ_CHECK_CLIENT_CONFIG, "{'group':<group>,'subscriptionData':" SUBSCRIPTION "}"},
+    {REQ_DROP_DEAD_LETTERS, "(offset),(offset)"},
     {REQ_LOCK_BATCH_MQ, QUEUES},
     {REQ_UNLOCK_BATCH_MQ, QUEUES},
     {REQ_UPDATE_AND_CREATE_SUBSCRIPTIONGROUP, GROUP},

@@ -1,7 +1,6 @@
-/* crocket skip and resend: a message that blocks a queue becomes a dead letter, and dead letters return. */
+/* crocket skip: a message that blocks a queue becomes a dead letter. */
 #include "admin/plain/plain.h"
 
-#include "admin/group/dead_letter_command.h"
 #include "client/admin/offset.h"
 #include "client/message/query.h"
 
@@ -96,36 +95,8 @@ static int skip(struct admin *a, struct err *err)
     return 0;
 }
 
-static const struct arg_option resend_options[] = {
-    {NULL, "id", "ID", false, "only the dead letter with this message id"},
-    {NULL, "again", NULL, false, "also those that have been resent before"},
-};
-
-static int resend(struct admin *a, struct err *err)
-{
-    struct plain p;
-    if (plain_begin(&p, a, err))
-        return -1;
-    struct dead_letter_resend r = {a, str_from(p.name), admin_text(a, "id"), .once = !args_has(&a->args, "again")};
-    int rc = dead_letters_resend(&r, err);
-    if (r.lacks_marks)
-        admin_warn("a broker may not remember which dead letters were resent; the next call then sends them again");
-    if (rc && r.sent)
-        admin_warn(PLAIN_TEXT(a, "dead letters that were resent before the failure: %zu", r.sent));
-    if (rc)
-        return -1;
-    if (a->out.json)
-        plain_result(&p, r.sent ? "resent" : "unchanged");
-    output_i64(&a->out, PLAIN_TEXT(a, "dead letters resent to group %s:", p.name), "resent", (int64_t)r.sent);
-    if (r.left_out || a->out.json)
-        output_i64(&a->out, "resent before, and left out (--again sends them):", "resentBefore", (int64_t)r.left_out);
-    return 0;
-}
-
 static const struct admin_command commands[] = {
     {"skip group", "make the message that blocks a queue a dead letter", OPTIONS(skip_options), skip,
      .operand = "GROUP", .changes = CHANGES_NAMED_GROUPS},
-    {"resend group", "send the dead letters of a group back to it, each once", OPTIONS(resend_options), resend,
-     .operand = "GROUP", .changes = CHANGES_MASTERS},
 };
-const struct admin_table plain_dead_letter_commands = ADMIN_TABLE(commands);
+const struct admin_table plain_skip_commands = ADMIN_TABLE(commands);
