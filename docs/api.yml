@@ -984,6 +984,45 @@ paths:
             schema: {$ref: "#/components/schemas/DeadOrder"}
       responses:
         "200": {$ref: "#/components/responses/DeadSelection"}
+  /api/delayed:
+    get:
+      summary: The messages of a topic that wait for their delivery time, those that are due first
+      parameters:
+        - {name: topic, in: query, required: true, schema: {type: string}, example: orders}
+        - {name: key, in: query, schema: {type: string}, description: A search key}
+        - {name: id, in: query, schema: {type: string}, description: The client's id}
+        - {name: size, in: query, schema: {type: integer, default: 200, maximum: 1000}}
+      responses:
+        "200":
+          description: The messages. Cancelled ones are listed only for a key or an id
+          content:
+            application/json:
+              schema:
+                required: [messages, total]
+                properties:
+                  messages: {$ref: "#/components/schemas/DelayedMessages"}
+                  total: {type: integer}
+                  incomplete: {type: string, description: Why there may be more than the total}
+  /api/delayed/cancel:
+    post:
+      summary: Cancels messages that /api/delayed has listed, and records them in the discard journal
+      requestBody:
+        content:
+          application/json:
+            schema:
+              required: [topic, messages]
+              properties:
+                topic: {type: string}
+                messages: {$ref: "#/components/schemas/DelayedMessages"}
+      responses:
+        "200":
+          description: The result for each message. Only the state "cancelled" means that it is never delivered
+          content:
+            application/json:
+              schema:
+                required: [messages]
+                properties:
+                  messages: {$ref: "#/components/schemas/DelayedMessages"}
   /api/group/create:
     post:
       summary: Creates a consumer group on all brokers
@@ -1483,6 +1522,19 @@ components:
               stays: {type: string, description: "Then also: why its server must not stop"}
               closed: {type: boolean, description: "Or else: it refuses all messages now, and its server can stop"}
   schemas:
+    DelayedMessages:
+      type: array
+      items:
+        required: [broker, offset, due, state]
+        properties:
+          broker: {type: string}
+          offset: {type: integer, description: Where it waits on that broker}
+          id: {type: string}
+          keys: {type: string}
+          tag: {type: string}
+          due: {type: integer}
+          state: {type: string, enum: [waiting, cancelled, tooLate, notCancellable, unknown]}
+          why: {type: string, description: "Why it is not cancellable, or its state is unknown"}
     DeadRanges:
       type: array
       description: The offsets that a preview has counted, or that a change has yet to look at

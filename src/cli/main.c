@@ -54,6 +54,8 @@ static const struct subcommand subcommands[] = {
     {"skip", admin_plain_main, "make the message that blocks a queue a dead letter", .is_client = true},
     {"resend", admin_plain_main, "send the dead letters of a consumer group back to it", .is_client = true},
     {"drop", admin_plain_main, "give up dead letters of a consumer group", .is_client = true, .deletes = "drop"},
+    {"delayed", admin_plain_main, "list the delayed messages of a topic, or cancel them", .is_client = true,
+     .deletes = "--cancel"},
     {"replay", cmd_replay, "send the stored messages of a topic to another one", .is_client = true},
     {"purge", admin_plain_main, "discard the messages of a topic", .is_client = true, .deletes = "purge"},
     {"restore", admin_plain_main, "bring a deleted topic back from the trash", .is_client = true},

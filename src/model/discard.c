@@ -229,7 +229,7 @@ static void describe_place(const struct discard_record *r, struct buf *out)
 {
     const struct discard *d = &r->what;
     if (r->scope == DISCARD_OF_ORDER)
-        buf_add_str(out, d->group.len ? STR_LIT(" (several queues)") : STR_LIT(" (several queues or groups)"));
+        buf_add_str(out, d->group.len ? STR_LIT(" (several ranges)") : STR_LIT(" (several queues or groups)"));
     else if (r->scope != DISCARD_OF_RANGE)
         buf_add_lit(out, " (a total of older records)");
     else if (d->to - d->from == 1)

@@ -271,6 +271,23 @@ export interface DeadSelection {
   incomplete?: string;
 }
 
+export interface Delayed {
+  broker: string;
+  offset: number;
+  id?: string;
+  keys?: string;
+  tag?: string;
+  due: number;
+  state: "waiting" | "cancelled" | "tooLate" | "notCancellable" | "unknown";
+  why?: string;
+}
+
+export interface DelayedList {
+  messages: Delayed[];
+  total: number;
+  incomplete?: string;
+}
+
 export interface Tail {
   items: Message[];
   errors: string[];

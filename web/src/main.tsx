@@ -3,6 +3,7 @@ import { render, type JSX } from "preact";
 import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
 import { BrokerPage, Brokers } from "./pages/brokers";
 import { DeadLetters } from "./pages/dead";
+import { DelayedPage } from "./pages/delayed";
 import { DiscardsPage } from "./pages/discards";
 import { GroupPage, Groups } from "./pages/groups";
 import { Help } from "./pages/help";
@@ -33,6 +34,7 @@ const pages: Record<string, PageRow> = {
   messages: { tab: "messages", show: (place) => <Messages place={place} /> },
   tail: { tab: "tail", show: (place) => <TailPage place={place} /> },
   dead: { tab: "dead", show: (_, given) => <DeadLetters key={given("group")} group={given("group")} to={given("to")} /> },
+  delayed: { tab: "delayed", show: (place) => <DelayedPage place={place} /> },
   discards: { tab: "discards", show: (_, given) => <DiscardsPage topic={given("topic")} group={given("group")} /> },
   trash: { tab: "trash", show: () => <TrashPage /> },
   brokers: { tab: "brokers", show: (place) => <Brokers key={place.page} /> },
@@ -59,6 +61,7 @@ const sections: { title: string; tabs: Tab[] }[] = [
     tabs: [
       { page: "messages", title: "Messages" },
       { page: "tail", title: "Live messages" },
+      { page: "delayed", title: "Delayed messages" },
       { page: "dead", title: "Dead letters" },
       { page: "discards", title: "Discards", shown: seesCluster },
     ],

@@ -61,7 +61,8 @@ static void print_reasons(struct output *o, const struct dead_result *r)
         return;
     o->terminal = terminal_of_stdout();
     output_table(o, "reasons", columns, 4);
-    for (const struct dead_reason *one = r->reasons; one < r->reasons + r->reason_count && one < r->reasons + REASONS_SHOWN; one++) {
+    for (const struct dead_reason *one = r->reasons;
+         one < r->reasons + r->reason_count && one < r->reasons + REASONS_SHOWN; one++) {
         output_cells(o, CELL(one->count), CELL(time_text(one->first_ms, first)), CELL(time_text(one->last_ms, last)),
                      CELL(one->text.len ? one->text : STR_LIT("(no reason)")));
         others -= one->count;

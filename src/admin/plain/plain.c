@@ -10,8 +10,9 @@
 #include <errno.h>
 #include <stdio.h>
 
-static const struct admin_table *const tables[] = {&plain_topic_commands, &plain_group_commands, &plain_user_commands,
-                                                   &plain_skip_commands, &plain_dead_selection_commands};
+static const struct admin_table *const tables[] = {&plain_topic_commands,          &plain_group_commands,
+                                                   &plain_user_commands,           &plain_skip_commands,
+                                                   &plain_dead_selection_commands, &plain_delayed_commands};
 
 static const char *kind_of(const struct admin_command *c)
 {

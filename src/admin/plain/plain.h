@@ -9,7 +9,7 @@
 #include "admin/plain/words.h"
 
 extern const struct admin_table plain_topic_commands, plain_group_commands, plain_user_commands;
-extern const struct admin_table plain_skip_commands, plain_dead_selection_commands;
+extern const struct admin_table plain_skip_commands, plain_dead_selection_commands, plain_delayed_commands;
 
 #define OPT_PLAIN_CLUSTER "c", "cluster", "CLUSTER", false, "the cluster, if the name servers know several"
 #define OPT_ATTRIBUTE                                                                                                  \

@@ -57,7 +57,6 @@ static inline void group_set_hold(struct group *g, enum hold_reason reason, bool
         atomic_fetch_and(&g->holds, ~(1u << reason));
 }
 
-
 /* Returns the text for RETRY_RULE_FIELD, which stays valid; null: nothing binds. g may be NULL. */
 static inline struct str group_retry_rule(const struct group *g)
 {

@@ -88,7 +88,8 @@ static bool read_queue(struct marked_queue *q, const struct dead_letters *which,
     int64_t marked_to = 0;
     for (size_t i = 0; i <= which->count; i++) {
         const int64_t offset = i < which->count ? which->offsets[i] : INT64_MAX;
-        for (; next < n && by_place(&all[next], &(struct resent_run){.queue_id = which->queue_id, offset}) <= 0; next++) {
+        for (; next < n && by_place(&all[next], &(struct resent_run){.queue_id = which->queue_id, offset}) <= 0;
+             next++) {
             const struct resent_run *r = &all[next];
             if (r->from >= r->to) {
                 offset_delete(q->b->offsets, r->name, q->topic);

@@ -59,7 +59,7 @@ bool recall_handle_broker(struct arena *a, struct str handle, struct str *out)
 
 /* Only the home of a mirrored topic can promise that a message is not delivered. A copy that takes messages of its own is
  * mirrored both ways. */
-static bool check_region(const struct topic *t, struct refusal *no)
+bool recall_check_region(const struct topic *t, struct refusal *no)
 {
     enum mirror_role role = (enum mirror_role)atomic_load(&t->mirror_role);
     return mirror_delivers(role) || (role == MIRROR_COPY && atomic_load(&t->write_queues) > 0) ||
@@ -82,7 +82,7 @@ static bool check_broker(struct broker *b, struct str topic, struct refusal *no)
     const struct topic *t = topic_find(b->topics, topic);
     if (t == NULL)
         return refuse(no, REFUSED_TOPIC_NOT_EXIST, "recall failed, the topic[%.*s] not exist", STR_ARG(topic));
-    return check_region(t, no);
+    return recall_check_region(t, no);
 }
 
 /* Returns whether the message of a handle was stored here, under whichever name the broker had then. */
@@ -157,20 +157,43 @@ static bool put_recall(struct broker *b, const struct caller *c, const struct re
     return stored;
 }
 
-/* Waits, as a send does, until the replicas have the recall: otherwise the next master would deliver the message. */
+static bool is_in_time(const struct broker *b, const struct recall *r)
+{
+    int64_t step = timer_precision(b->timer), due = (r->time_ms + step - 1) / step * step;
+    /* The wheel is ahead of the clock if that was set back by seconds, or if the former master's was ahead. */
+    return clock_wall_ms() < due && b->timer->write_ms < due;
+}
+
+bool recall_await(const struct broker *b, int64_t end)
+{
+    int64_t until = clock_mono_ms() + b->store_conf->slaveTimeout;
+    while (broker_safe_end(b) < end && clock_mono_ms() < until)
+        thread_sleep_ms(1);
+    return broker_safe_end(b) >= end;
+}
+
 static bool check_stored(const struct broker *b, const struct recall *r, const struct put_result *stored,
                          struct refusal *no)
 {
-    int64_t until = clock_mono_ms() + b->store_conf->slaveTimeout, step = timer_precision(b->timer);
-    int64_t due = (r->time_ms + step - 1) / step * step;
-    /* The wheel is ahead of the clock if that was set back by seconds, or if the former master's was ahead. */
-    if (clock_wall_ms() >= due || b->timer->write_ms >= due)
+    if (!is_in_time(b, r))
         return refuse(no, REFUSED_ILLEGAL_OPERATION, "recall failed, timestamp invalid");
-    while (broker_safe_end(b) < stored->end_offset && clock_mono_ms() < until)
-        thread_sleep_ms(1);
-    return broker_safe_end(b) >= stored->end_offset ||
+    return recall_await(b, stored->end_offset) ||
            refuse(no, REFUSED_SYSTEM_ERROR,
                   "recall failed, the replicas have not confirmed it: the message may be delivered; recall it again");
+}
+
+bool recall_store(struct broker *b, const struct caller *c, struct str topic, struct str id, int64_t out_ms,
+                  int64_t *end)
+{
+    const struct recall r = {.topic = topic, .id = id, .time_ms = out_ms + 1};
+    struct put_result stored;
+    *end = 0;
+    for (int with_topic = 0; with_topic < 2; with_topic++) {
+        if (!put_recall(b, c, &r, with_topic, STR_NULL, &stored))
+            return false;
+        *end = stored.end_offset;
+    }
+    return is_in_time(b, &r);
 }
 
 bool message_recall(struct broker *b, const struct caller *c, const struct recall_args *args, struct arena *a,
@@ -190,5 +213,5 @@ bool message_recall(struct broker *b, const struct caller *c, const struct recal
         return refuse(no, REFUSED_SYSTEM_ERROR, "recall failed, execute error");
     /* A switch that has closed the topic meanwhile may not have seen the recall. */
     const struct topic *t = topic_find(b->topics, args->topic);
-    return check_stored(b, &r, &stored, no) && (t == NULL || check_region(t, no));
+    return check_stored(b, &r, &stored, no) && (t == NULL || recall_check_region(t, no));
 }

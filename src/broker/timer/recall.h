@@ -8,6 +8,7 @@
 #include "broker/access/caller.h"
 
 struct broker;
+struct topic;
 
 struct recall_args {
     struct str topic, handle; /* handle: the recall handle from the answer to the send */
@@ -21,5 +22,15 @@ bool message_recall(struct broker *b, const struct caller *c, const struct recal
 /* Reads the name of the broker that has the message from the recall handle. The name is in the arena. Returns false if
  * the handle is invalid. */
 bool recall_handle_broker(struct arena *a, struct str handle, struct str *out);
+
+/* ---- the steps of a recall, for cancel.c ---- */
+
+/* Refuses unless this region can promise that a message of the topic is not delivered. */
+bool recall_check_region(const struct topic *t, struct refusal *no);
+/* Returns whether the recall is stored before the slot out_ms is delivered. *end: its end in the log; 0: nothing is stored. */
+bool recall_store(struct broker *b, const struct caller *c, struct str topic, struct str id, int64_t out_ms,
+                  int64_t *end);
+/* Waits, as a send does, until the replicas have the log up to `end`: otherwise the next master would deliver the message. */
+bool recall_await(const struct broker *b, int64_t end);
 
 #endif

@@ -8,6 +8,7 @@
 
 #include "base/array.h"
 #include "base/javahash.h"
+#include "broker/timer/cancel.h"
 #include "broker/timer/timer_int.h"
 
 #include <stdlib.h>
@@ -36,6 +37,8 @@ struct timer_count {
     int64_t counted, spares;
     struct timer_counted *out;
     struct arena *arena;
+    bool (*visit)(void *arg, int64_t log_offset); /* gets the records instead; NULL: they are counted */
+    void *arg;
     bool failed;
 };
 
@@ -90,6 +93,10 @@ static void count_one(struct timer_count *c, int64_t due_ms, bool spare)
 static void look_at_record(struct timer_count *c, int64_t physical_offset, bool spare)
 {
     struct timer_message m;
+    if (c->visit) {
+        c->failed |= !c->visit(c->arg, physical_offset);
+        return;
+    }
     const enum read_verdict found = timer_read_in(c->t, &c->window, physical_offset, &m);
     c->failed |= read_must_wait(found);
     if (found != READ_FOUND || m.out_ms < 0 || (m.delete_key.len > 0) != c->wants_recalls ||
@@ -167,24 +174,36 @@ static void count_queue(struct timer_count *c, struct cq *q)
     }
 }
 
-bool timer_count(struct broker *b, const struct timer_query *query, struct arena *a, struct timer_counted *out)
+static bool search(struct broker *b, struct timer_count *c)
 {
     struct cq *q = store_queue(b->store, STR_LIT(TIMER_TOPIC), 0, false);
-    struct timer_count c = {b->timer, query, .out = out, .arena = a};
-    *out = (struct timer_counted){0};
     if (q == NULL || cq_next(q) == 0)
         return true;
-    c.failed = c.t == NULL || !begin_count(&c, q) || !query->await_visible(q, c.queue_end);
-    for (int pass = 0; pass < 2 && !c.failed; pass++) {
-        c.wants_recalls = pass == 0;
-        count_log(&c);
-        count_queue(&c, q);
+    c->failed = c->t == NULL || !begin_count(c, q) || !c->query->await_visible(q, c->queue_end);
+    for (int pass = 0; pass < 2 && !c->failed; pass++) {
+        c->wants_recalls = pass == 0;
+        count_log(c);
+        count_queue(c, q);
     }
+    free(c->found);
+    map_free(&c->recalled, NULL);
+    buf_free(&c->key);
+    store_window_free(&c->window);
+    return !c->failed;
+}
+
+bool timer_count(struct broker *b, const struct timer_query *query, struct arena *a, struct timer_counted *out)
+{
+    struct timer_count c = {b->timer, query, .out = out, .arena = a};
+    *out = (struct timer_counted){0};
+    const bool is_counted = search(b, &c);
     /* A spare entry stands for a message that another entry counts, unless a failover has taken that one. */
     out->messages = c.counted ? c.counted : c.spares;
-    free(c.found);
-    map_free(&c.recalled, NULL);
-    buf_free(&c.key);
-    store_window_free(&c.window);
-    return !c.failed;
+    return is_counted;
+}
+
+bool timer_each_record(struct broker *b, const struct timer_query *query, bool (*visit)(void *arg, int64_t log_offset),
+                       void *arg)
+{
+    return search(b, &(struct timer_count){b->timer, query, .visit = visit, .arg = arg});
 }

@@ -13,10 +13,11 @@
 #include <stdlib.h>
 
 enum {
-    PART = 64,           /* letters that are read before they are resent: the next request overwrites a pull's response */
-    MARKS_MAX = 4096,    /* in one request */
-    RUNS_PER_MARK = 100, /* a request costs the broker time for each run that it has, so many runs make marks share one */
-    CATCH_UP_MS = 20,    /* after a stall, the rate is exceeded by no more than the letters of this time */
+    PART = 64,        /* letters that are read before they are resent: the next request overwrites a pull's response */
+    MARKS_MAX = 4096, /* in one request */
+    RUNS_PER_MARK =
+        100,          /* a request costs the broker time for each run that it has, so many runs make marks share one */
+    CATCH_UP_MS = 20, /* after a stall, the rate is exceeded by no more than the letters of this time */
 };
 
 /* ---- the ranges ---- */
@@ -196,7 +197,8 @@ static void await_turn(struct dead_run *r)
         (void)send_marks(r, IGNORED); /* there is time for it */
         thread_sleep_ms(max_i64(r->next_ns - clock_mono_ns() + ms - 1, 0) / ms);
     }
-    r->next_ns = (r->next_ns ? max_i64(r->next_ns, now_ns - CATCH_UP_MS * ms) : now_ns) + (int64_t)(1e9 / r->o->per_second);
+    r->next_ns =
+        (r->next_ns ? max_i64(r->next_ns, now_ns - CATCH_UP_MS * ms) : now_ns) + (int64_t)(1e9 / r->o->per_second);
 }
 
 /* Lets the first letter of a queue take all steps but the send, so that a preview fails where the order would. */
@@ -270,7 +272,10 @@ static int read_part(struct dead_run *r, struct err *err)
         return arena_ok(&r->c->arena) ? 0 : rmq_no_memory(err);
     if (r->reader || err->code != ERR_RESP(NO_PERMISSION))
         return -1;
-    /* A team's user may not read as the tools, but as its own group. */
+    /* A team's user may not read as the tools, but as its own group. That read would bring a deleted group back. */
+    const struct group_config *own = NULL;
+    if (rmq_find_own_group(r->c, w.queue->address, r->o->selection.group, &own, IGNORED) || own == NULL)
+        return -1;
     r->reader = arena_strz(r->results, r->o->selection.group);
     return r->reader ? read_part(r, err) : rmq_no_memory(err);
 }

@@ -51,8 +51,8 @@ struct dead_reason {
 };
 
 struct dead_result {
-    int64_t count;   /* letters that were counted, resent or dropped */
-    int64_t cleared; /* that fit the selection, but were resent or dropped before, and are left out */
+    int64_t count;               /* letters that were counted, resent or dropped */
+    int64_t cleared;             /* that fit the selection, but were resent or dropped before, and are left out */
     struct dead_reason *reasons; /* of `count`, the most frequent first */
     size_t reason_count;
     bool lacks_marks; /* a broker may not remember which letters were resent */

@@ -74,7 +74,7 @@ int rmq_find_key_at(struct rmq_client *c, const char *address, const struct rmq_
 struct rmq_resent {
     struct rmq_run {
         int64_t queue_id, from, to;
-    } *runs; /* sorted; none if the broker does not remember them */
+    } * runs; /* sorted; none if the broker does not remember them */
     size_t run_count;
     int64_t count;
 };

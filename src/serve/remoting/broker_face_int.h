@@ -90,6 +90,7 @@ struct face_rows {
     T(admin_offset_rows)    /* admin/offset.c */                                                                       \
     T(admin_table_rows)     /* admin/tables.c */                                                                       \
     T(admin_discard_rows)   /* admin/discards.c */                                                                     \
+    T(admin_delayed_rows)   /* admin/delayed.c */                                                                      \
     T(admin_replica_rows)   /* admin/replica_data.c */                                                                 \
     T(admin_mirror_rows)    /* admin/mirror.c */                                                                       \
     T(user_rows)            /* admin/users.c */                                                                        \

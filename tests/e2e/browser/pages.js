@@ -30,7 +30,7 @@ const messages = [
 
 const shown = ['{\n  "id": 9007199254740993,', '"price": 12.50,', '"empty": {},', '"text": "a, \\"b\\": {"\n}'];
 
-const pages = ["overview", "topics", `topic?name=${long}`, "groups", `group?name=${long}`, `messages?topic=${long}`, `tail?topic=${long}`, "dead", `dead?group=${failing}`, "discards", "trash", "brokers", "scaling", "help", "help?q=disk", "help?name=cluster", "help?name=configuration"];
+const pages = ["overview", "topics", `topic?name=${long}`, "groups", `group?name=${long}`, `messages?topic=${long}`, `tail?topic=${long}`, `delayed?topic=${long}`, "dead", `dead?group=${failing}`, "discards", "trash", "brokers", "scaling", "help", "help?q=disk", "help?name=cluster", "help?name=configuration"];
 
 /** Waits until the page has this text. @param {Page} page @param {string} text @param {string} [where] */
 async function says(page, text, where = "body") {

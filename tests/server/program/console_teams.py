@@ -78,11 +78,27 @@ assert [printed(f"group {name}") for name in ("shop-paused", "shop-billing")] ==
 
 assert re.fullmatch("user app has no permission for .* Ask an administrator.*", post("app", "topic/create", name="new")["error"])
 
+# Who may read dead letters may count them. To give up messages takes Delete.
+assert get("shop-ci", "dead-letters?group=shop-billing")["count"] == 1
+assert json.loads(crocket("dead shop-billing --json", env=os.environ | environment("shop-ci")).stdout)["count"] == 1
+for user, group in ("shop-ci", "bank-audit"), ("app", "shop-billing"):
+    assert "no permission" in get(user, f"dead-letters?group={group}")["error"]
+crocket("set user app --consume %DLQ%shop-billing")
+ranges = post("app", "dead-letters/drop", group="shop-billing", preview=True)["ranges"]
+assert "no permission" in post("app", "dead-letters/drop", group="shop-billing", ranges=ranges)["error"]
+assert post("shop-ci", "dead-letters/drop", group="shop-billing", ranges=ranges)["count"] == 1
+crocket("send shop-orders -m later --delay 1h")
+waiting = get("app", "delayed?topic=shop-orders")["messages"]
+assert "no permission" in get("app", "delayed?topic=bank-loans")["error"]
+assert "no permission" in post("app", "delayed/cancel", topic="shop-orders", messages=waiting)["error"]
+assert [message["state"] for message in post("shop-ci", "delayed/cancel", topic="shop-orders", messages=waiting)["messages"]] == ["cancelled"]
+
 # Reading borrows a group, and must not bring a deleted one back.
 for group in "shop-billing", "shop-paused":
     crocket(f"delete group {group}")
 for user in "app", "shop-ci":
     assert bodies(user, "shop-orders") is None
     get(user, "flow?topic=shop-orders")
+    get(user, "dead-letters?group=shop-billing")
     assert listed(user, "groups") == []
 assert [group["name"] for group in get("admin", "groups")["items"]] == ["bank-audit"]

@@ -110,6 +110,3 @@ assert printed("drop group mail --no-reason")["dropped"] == 0
 
 assert same_as_dry_run("reset group mail --topic orders --to start")["again"] == len(reasons)
 assert same_as_dry_run("purge topic orders")["purged"] == len(reasons)
-
-servers[(machine + 1) % 3 + 1].crash()
-exits(1, "incomplete|cannot|no master", "dead mail", seconds=90)

@@ -120,6 +120,7 @@ enum api_effect {
     X("/api/messages", api_messages, API_READS)                                                                        \
     X("/api/dead-letter/resent", api_resent, API_READS)                                                                \
     X("/api/dead-letters", api_dead_reasons, API_READS)                                                                \
+    X("/api/delayed", api_delayed, API_READS)                                                                          \
     X("/api/message/body", api_body, API_READS)                                                                        \
     X("/api/tail", api_tail, API_READS)                                                                                \
     X("/api/trace", api_trace, API_READS)                                                                              \
@@ -146,6 +147,7 @@ enum api_effect {
     X("/api/dead-letter/resend", api_resend, API_ACTS)                                                                 \
     X("/api/dead-letters/resend", api_resend_selected, API_ACTS)                                                       \
     X("/api/dead-letters/drop", api_drop_selected, API_ACTS)                                                           \
+    X("/api/delayed/cancel", api_cancel_delayed, API_ACTS)                                                             \
     X("/api/users", api_users, API_READS)                                                                              \
     X("/api/user/create", api_create_user, API_CLUSTER) /* body: name, secret, role (listed in api_users.c) */         \
     X("/api/user/change", api_change_user, API_CLUSTER) /* body: name, secret */                                       \

@@ -41,6 +41,8 @@ static const struct {
      "]}]}"},
     {REQ_CHECK_CLIENT_CONFIG, "{'group':<group>,'subscriptionData':" SUBSCRIPTION "}"},
     {REQ_DROP_DEAD_LETTERS, "(offset),(offset)"},
+    {REQ_LIST_DELAYED_MESSAGES, "{'key':<key>,'max':(count)}"},
+    {REQ_CANCEL_DELAYED_MESSAGES, "{'messages':[{'offset':(offset),'id':<msgId>}]}"},
     {REQ_LOCK_BATCH_MQ, QUEUES},
     {REQ_UNLOCK_BATCH_MQ, QUEUES},
     {REQ_UPDATE_AND_CREATE_SUBSCRIPTIONGROUP, GROUP},
