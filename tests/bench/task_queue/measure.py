@@ -17,7 +17,7 @@ from harness.servers import NAMES, servers
 HERE = Path(__file__).parent
 RABBITMQ = Path("/usr/lib/rabbitmq/bin/rabbitmq-server")
 SENDERS, PROCESSES = 4, 2
-ROUNDS, TASKS, LONE_TASKS = (1, 400, 20) if "--smoke" in sys.argv else (3, 8000, 200)
+ROUNDS, TASKS, LONE_TASKS = (1, 400, 20) if "--smoke" in sys.argv else (3, 5000, 200)
 PATIENCE_S = 120
 
 

@@ -1,6 +1,6 @@
 """The real Celery on Crocket. For harness/run.
 
-usage: proof.py PACKAGES short|pools|failover
+usage: proof.py PACKAGES short|more|failover
 """
 
 import itertools
@@ -24,11 +24,13 @@ from crocket.celery.names import name_of  # noqa: E402
 from harness import peers, users  # noqa: E402
 from harness.machines import until  # noqa: E402
 from harness.servers import NAMES, crocket, output, says, servers, will_say  # noqa: E402
+from kombu import Exchange, Queue  # noqa: E402
 from kombu.exceptions import OperationalError  # noqa: E402
 from support import INVISIBLE_S, LATE, PATIENCE_S, SOON_BACK, Application, Worker, await_all_acknowledged, await_steps, let_end, raises, steps  # noqa: E402
 
 URL = f"crocket://{NAMES}"
 LONGEST_DELAY_S = 4
+OTHER_NAMES, OTHER_PORTS = "127.0.0.1:19876", "--namesrv-port 19876 --broker-port 20911 --grpc-port -1 --console-port -1"
 SMALL = {"mappedFileSizeCommitLog": 1 << 24}
 
 
@@ -127,20 +129,21 @@ def warm_shutdown():
 def dead_letters():
     """What Celery cannot run is kept, and the worker goes on."""
     crocket("create group dead-celery --retries 1 --retry-delays 1s")
-    app = Application(f"{URL}/dead", **LATE, worker_lost_wait=1)
+    app = Application(f"{URL}/dead", **LATE, worker_lost_wait=1, task_acks_on_failure=False)
     app.send("die", "poison")
     app.send("refuse", "refused")
+    app.send("fail", "failed")
     app.send("misspelt", "unknown")
     with Producer() as producer:
         producer.send(Message("dead-celery", "a stranger"))
         producer.send(Message("dead-celery", '{"headers": 5}\nanother stranger'))
     app.send("note", "innocent")
     worker = app.worker("dead")
-    for text in ("tasks.die", "tasks.refuse", "tasks.misspelt", "a stranger", "another stranger"):
+    for text in ("tasks.die", "tasks.refuse", "tasks.fail", "tasks.misspelt", "a stranger", "another stranger"):
         will_say(text, "tail %DLQ%dead-celery --from-beginning --end")
     await_steps("innocent")
     worker.stop()
-    assert [len(steps(name)) for name in ("poison", "refused", "innocent")] == [2, 1, 1]
+    assert [len(steps(name)) for name in ("poison", "refused", "failed", "innocent")] == [2, 1, 1, 1]
 
 
 def refusals():
@@ -148,6 +151,8 @@ def refusals():
     app = Application(f"{URL}/refusals")
     done = app.command("inspect ping")
     assert done.returncode and "Crocket does not support" in done.stdout + done.stderr, done
+    with app.celery.connection() as connection:
+        raises(NotImplementedError, "events", app.celery.events.Receiver(connection).capture, limit=1, timeout=1)
     raises(NotImplementedError, "remote control", app.celery.control.revoke, "an id")
     raises(NotImplementedError, "crocket reset group refusals-celery", app.celery.control.purge)
     raises(NotImplementedError, "rpc://", Application(f"{URL}/refusals", result_backend="rpc://").send, "note", "never")
@@ -157,6 +162,37 @@ def refusals():
     raises(Error, "tls.enabled", Application(URL, broker_transport_options={"tls_enabled": True}).send, "note", "never")
     raises(OperationalError, "127.0.0.1:9", Application("crocket://127.0.0.1:9").send, "note", "never", retry=False)
     assert set(re.findall(r"^refusals-\S+", output("topics"), re.M)) <= {"refusals-celery"}
+
+
+def exchanges():
+    """A topic exchange routes by the bindings of the sender's queues. The manual's command purges a queue."""
+    app = Application(f"{URL}/routed")
+    feeds = Queue("feeds", Exchange("news", "topic"), routing_key="feed.#")
+    app.send("note", "purged", queue=feeds, routing_key="feed.old")
+    raises(LookupError, "'mail.new'", app.send, "note", "never", queue=feeds, routing_key="mail.new")
+    crocket("create group routed-feeds")
+    crocket("reset group routed-feeds --topic routed-feeds --to end")
+    app.send("note", "routed", queue=feeds, routing_key="feed.new")
+    worker = app.worker("routed", "-c 1 -Q feeds")
+    assert await_steps("routed")[0]["queue"] == "feed.new"
+    await_all_acknowledged("routed-feeds")
+    worker.stop()
+    assert not steps("purged")
+
+
+def outage():
+    """While the only server is down, a send fails as Celery's users expect. Afterwards the same sender and worker go on."""
+    command = f"server --data outage {OTHER_PORTS}"
+    server = servers.start("outage-server", command, **SMALL, haListenPort=20912)
+    app = Application(f"crocket://{OTHER_NAMES}", **LATE, task_publish_retry_policy={"max_retries": 1})
+    worker = app.worker("outage")
+    app.send("note", "outage delayed", countdown=3)
+    server.crash()
+    raises(OperationalError, "127.0.0.1", app.send, "note", "never")
+    servers.start("outage-server", command, **SMALL, haListenPort=20912)
+    app.send("note", "outage over", retry_policy={"max_retries": 20})
+    until(lambda: len({step["name"] for step in steps("outage ")}) == 2, PATIENCE_S, "both tasks have run")
+    worker.stop()
 
 
 def forked_sender():
@@ -175,11 +211,10 @@ def forked_sender():
 
 def users_and_tls():
     """The manual's user and options, on a server that accepts only TLS."""
-    address, secret = "127.0.0.1:19876", "a/secret@with:signs"
+    address, secret = OTHER_NAMES, "a/secret@with:signs"
     crocket("cert server --name broker 127.0.0.1")
     tls = {"tls.config.file": "crocket-certs/broker.properties", "tls.server.mode": "enforcing", "tls.enable": "true"}
-    ports = "--namesrv-port 19876 --broker-port 20911 --grpc-port -1 --console-port -1"
-    servers.start("secure", f"server --data secure {ports}", **SMALL, **users.USERS, **tls, haListenPort=20912)
+    servers.start("secure", f"server --data secure {OTHER_PORTS}", **SMALL, **users.USERS, **tls, haListenPort=20912)
     Path("client.properties").write_text("tls.enable=true\ntls.client.trustCertPath=crocket-certs/ca.pem\n")
     admin = users.environment("admin", address)
     crocket(f"create user shop --secret {secret} --topic celery-* --group celery-* --tls-config client.properties", env=admin)
@@ -269,8 +304,8 @@ Path("steps").touch()
 match sys.argv[2]:
     case "short":
         side_by_side(names, several_queues, later_starts, killed_worker, warm_shutdown, dead_letters, refusals, forked_sender, users_and_tls)
-    case "pools":
-        side_by_side(manual, lambda: pool("solo"), lambda: pool("threads"), lambda: pool("gevent"))
+    case "more":
+        side_by_side(manual, exchanges, outage, lambda: pool("solo"), lambda: pool("threads"), lambda: pool("gevent"))
     case "failover":
         failover()
     case _:

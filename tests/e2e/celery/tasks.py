@@ -47,6 +47,12 @@ def die(self, name):
 
 
 @app.task(bind=True)
+def fail(self, name):
+    step(self, name, "began")
+    raise KeyError(name)
+
+
+@app.task(bind=True)
 def refuse(self, name):
     step(self, name, "began")
     raise Reject(requeue=False)

@@ -30,6 +30,6 @@ quick_celery() {
 part_celery() {
     celery_prepare "$1" || return 0
     celery_short
-    step "celery: the manual's programs, and the pools solo, threads and gevent" celery_proof pools
+    step "celery: the manual's programs, exchanges, an outage, and the pools solo, threads and gevent" celery_proof more
     step 'celery: no task is lost when a machine dies' celery_proof failover
 }
