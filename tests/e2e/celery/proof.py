@@ -228,6 +228,10 @@ def users_and_tls():
     says("tasks.refuse", "tail %DLQ%celery-under_score --from-beginning --end --tls-config client.properties", PATIENCE_S, env=admin)
     worker.stop()
     assert "signs" not in worker.log()
+    reminder = app.send("note", "never", countdown=3600, queue="under_score")
+    listing = f"delayed celery-under_score --key {reminder.id} --tls-config client.properties"
+    says(reminder.id, listing, PATIENCE_S, env=admin)
+    crocket(f"{listing} --cancel", env=admin)
     raises(Error, "signature", Application(f"crocket://shop:wrong@{address}", broker_transport_options=options).send, "note", "never")
     raises(Error, "permission", Application(f"{url}/foreign", broker_transport_options=options).send, "note", "never")
     crocket("cert server --dir foreign-certs --name broker 127.0.0.1")
