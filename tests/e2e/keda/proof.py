@@ -127,11 +127,14 @@ expect(1, "a dead letter that was resent")
 finish(take(1))
 expect(0, "no tasks")
 
-# The group still has a lag of 0 in its retry topic, and no offsets in the new topic.
+# A lag of 0 in another topic must not hide the tasks of this one.
+crocket("create topic videos")
+crocket("reset group resize --topic videos --to start")
 crocket("delete topic images --yes")
 crocket("create topic images")
 crocket("send images -q", input=lines(1, 12))
-expect(12, "queues that the group has never read")
+expect(12, "a topic that the group has never read")
+assert query('sum(crocket_group_lag{consumer_group="resize"})') == 0, "the case is not the one that was meant"
 
 start_worker()
 until(lambda: servers.check() or servers["worker"].log().count("begun") >= 12, START_S, "the Worker begins all tasks")
