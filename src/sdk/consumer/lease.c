@@ -11,6 +11,7 @@
 #include "base/minmax.h"
 #include "message/pop_handle.h"
 #include "os/clock.h"
+#include "sdk/blocks.h"
 #include "sdk/consumer/consumer.h"
 #include "wire/remoting/codes.h"
 
@@ -31,7 +32,7 @@ static const char RAN_ALONE[] = "its last attempt had no result: the consumer di
 bool lease_begin(struct held_message *h)
 {
     struct str handle = str_from(crocket_message_get(h->m, MSG_PROP_POP_CK));
-    struct lease *l = malloc(sizeof *l + handle.len + 1);
+    struct lease *l = block_new(sizeof *l + handle.len + 1);
     if (l == NULL)
         return false;
     *l = (struct lease){.q = h->q, .h = h, .stage = LEASE_DONE, .since_ms = h->come_ms};
@@ -49,7 +50,7 @@ static void free_if_unused(struct lease *l)
         return;
     free(l->reason);
     free(l->renewed);
-    free(l);
+    block_free(l, sizeof *l + strlen(l->handle) + 1);
 }
 
 void lease_let_go(struct lease *l)

@@ -36,7 +36,7 @@ static struct member {
 } members[MEMBERS];
 
 static struct member *member_at[CONNECTIONS], *driven;
-static bool polls;
+static bool polls, stalls;
 static int frozen_key, most_at_once, repeats;
 
 /* ---- the brokers ---- */
@@ -189,6 +189,7 @@ static enum crocket_result begin_step(void *member, crocket_message *message)
     while (expected < MESSAGES && q->key[expected] != q->key[offset])
         expected++;
     assert_ptr_equal(q->owner, m);
+    assert_true(clock_mono_ms() - q->locked_ms <= LOCK_MS / 2);
     assert_false(key->is_running);
     assert_int_equal(offset, expected);
     int64_t first_open = 0;
@@ -197,6 +198,8 @@ static enum crocket_result begin_step(void *member, crocket_message *message)
     assert_true(offset - first_open <= SPAN + PULL);
     key->is_running = true;
     m->running[m->running_count++] = crocket_message_keep(message);
+    if (stalls && below(100) == 0)
+        now_ns += INT64_C(1000000) * (LOCK_MS * 2 / 3);
     most_at_once = m->running_count > most_at_once ? m->running_count : most_at_once;
     return CROCKET_CONSUME_PENDING;
 }
@@ -325,6 +328,14 @@ static void a_failing_key_holds_up_only_itself_within_the_span(void **state)
     }
 }
 
+static void no_handler_begins_on_an_old_lock(void **state)
+{
+    start(1);
+    stalls = true;
+    finish_all();
+    stalls = false;
+}
+
 static void keys_keep_their_order_through_failures_rebalances_and_crashes(void **state)
 {
     uint64_t seeds = getenv("SEEDS") ? strtoull(getenv("SEEDS"), NULL, 10) : 10;
@@ -352,6 +363,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_failing_key_holds_up_only_itself_within_the_span),
+        cmocka_unit_test(no_handler_begins_on_an_old_lock),
         cmocka_unit_test(keys_keep_their_order_through_failures_rebalances_and_crashes),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
