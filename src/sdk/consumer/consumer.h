@@ -283,8 +283,8 @@ void pop_look(struct process_queue *q, int64_t now_ms);
 /* Reads the parts of a receipt handle that are in the response to a pop or a renewal. Returns false if one is missing. */
 bool pop_read_times(const struct rem_command *answer, struct pop_handle *out);
 /* Send a result for the message with this receipt handle. Only the caller of pop_ask learns whether that worked. */
-void pop_tell(struct process_queue *q, struct str handle, struct pop_result result);
-void pop_ask(struct process_queue *q, struct str handle, struct pop_result result, call_fn *fn, void *arg);
+void pop_tell(struct process_queue *q, struct str handle, struct lease_result result);
+void pop_ask(struct process_queue *q, struct str handle, struct lease_result result, call_fn *fn, void *arg);
 void pop_acknowledge_unwanted(struct process_queue *q, struct str handle);
 /* Lets the group have the message again, without spending an attempt. */
 void pop_give_back(struct held_message *h);

@@ -322,7 +322,7 @@ void handle_ended(struct held_message *h, bool consumed)
     struct process_queue *q = h->q;
     q->consumed_ms = net_loop_now_ms(consumer_loop(q->k));
     if (consumed && q->pop)
-        lease_end(h, (struct pop_result){0});
+        lease_end(h, (struct lease_result){0});
     if (h->stale) {
         held_free(h);
     } else if (consumed) {

@@ -104,7 +104,7 @@ static void slow_acknowledged(void *lease, const struct rem_command *answer, con
 static void acknowledge_slow(struct net_loop *loop, struct net_timer *t)
 {
     struct lease *l = LIST_ENTRY(t, struct lease, again);
-    pop_ask(l->q, handle_of(l), (struct pop_result){0}, slow_acknowledged, l);
+    pop_ask(l->q, handle_of(l), (struct lease_result){0}, slow_acknowledged, l);
 }
 
 /* Acknowledges the message for as long as it is hidden, so that a failover does not repeat an hour of work. */
@@ -121,7 +121,7 @@ static bool was_slow_task(const struct lease *l)
     return k->part.conf.popRenewLimit && l->begun_ms && net_loop_now_ms(consumer_loop(k)) - l->begun_ms >= SLOW_MS;
 }
 
-void lease_end(struct held_message *h, struct pop_result result)
+void lease_end(struct held_message *h, struct lease_result result)
 {
     struct lease *l = h->lease;
     if (l == NULL) { /* no application has seen the message */
@@ -153,7 +153,7 @@ void lease_abandon(struct held_message *h)
 {
     const struct lease *l = h->lease;
     if (l && l->stage == LEASE_PENDING && h->q->k->intake.has_crashed)
-        lease_end(h, (struct pop_result){GIVE_BACK_MS, .reason = l->runs_alone ? RAN_ALONE : NULL});
+        lease_end(h, (struct lease_result){GIVE_BACK_MS, .reason = l->runs_alone ? RAN_ALONE : NULL});
     else
         pop_give_back(h);
 }
@@ -214,7 +214,7 @@ static void renewed(void *lease, const struct rem_command *answer, const char *w
     free_if_unused(l);
 }
 
-static void renew(struct lease *l, struct pop_result how)
+static void renew(struct lease *l, struct lease_result how)
 {
     begin_asking(l);
     l->asked_ms = clock_mono_ms();
@@ -223,7 +223,7 @@ static void renew(struct lease *l, struct pop_result how)
 
 void lease_note_alone(struct lease *l)
 {
-    renew(l, (struct pop_result){l->q->k->part.conf.popInvisibleTime, .reason = RAN_ALONE});
+    renew(l, (struct lease_result){l->q->k->part.conf.popInvisibleTime, .reason = RAN_ALONE});
 }
 
 bool lease_has_run_alone(const crocket_message *m)
@@ -246,7 +246,7 @@ static void look_at_unbegun(struct held_message *h, int64_t now_ms)
     int64_t waited_ms = now_ms - h->come_ms, invisible_ms = k->part.conf.popInvisibleTime;
     if (intake_awaits_others(l)) { /* any other member would have to wait for its handlers too */
         if (is_due(l, now_ms))
-            renew(l, (struct pop_result){invisible_ms, .is_free = true});
+            renew(l, (struct lease_result){invisible_ms, .is_free = true});
     } else if (now_ms - l->since_ms >= invisible_ms / 2 ||
                (waited_ms >= SURPLUS_MS && l != k->intake.alone && intake_has_surplus(k))) {
         lease_give_back_unbegun(h);
@@ -267,8 +267,8 @@ static void look_at_begun(struct held_message *h, int64_t now_ms)
         intake_move(l, LEASE_OVERDUE);
         held_drop(h);
     } else if (end_ms - l->until_ms > SLACK_MS && end_ms - now_ms > SLACK_MS && is_due(l, now_ms)) {
-        renew(l, (struct pop_result){min_i64(conf->popInvisibleTime, end_ms - now_ms),
-                                     .reason = l->runs_alone ? RAN_ALONE : NULL});
+        renew(l, (struct lease_result){min_i64(conf->popInvisibleTime, end_ms - now_ms),
+                                       .reason = l->runs_alone ? RAN_ALONE : NULL});
     }
 }
 

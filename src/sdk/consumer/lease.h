@@ -18,7 +18,7 @@ enum lease_stage {
 };
 
 /* What a broker is told about a popped message. */
-struct pop_result {
+struct lease_result {
     int64_t hide_ms;    /* 0: it is acknowledged; otherwise it is delivered again after this time */
     bool is_free;       /* that delivery does not count as a retry, on brokers that know the field "suspend" */
     const char *reason; /* may be NULL */
@@ -34,7 +34,7 @@ struct lease {
     bool runs_alone;
     bool is_asking; /* a request is open, or is about to be repeated; it counts in q->busy */
     bool has_result;
-    struct pop_result result;
+    struct lease_result result;
     char *reason;               /* the copy that result.reason points to */
     int64_t begun_ms;           /* when the application got the message; 0: not yet, or not known yet */
     int64_t since_ms, until_ms; /* the broker hides the message during this time */
@@ -49,7 +49,7 @@ bool lease_begin(struct held_message *h);
 /* Called when the message is freed. */
 void lease_let_go(struct lease *l);
 /* Tells the broker the result. That waits for an open renewal, whose response has the receipt handle. */
-void lease_end(struct held_message *h, struct pop_result result);
+void lease_end(struct held_message *h, struct lease_result result);
 /* Gives back a message that the application has not begun to handle. Does nothing if it has. */
 void lease_give_back_unbegun(struct held_message *h);
 /* Gives back a message that has no result when its queue is given up. */

@@ -62,7 +62,7 @@ static void hidden(void *core, const struct rem_command *answer, const char *why
 }
 
 /* Sends the result for a message, as a call of `owner`. */
-static void ask_source(const struct pop_source *to, struct str handle, struct pop_result result, struct list *owner,
+static void ask_source(const struct pop_source *to, struct str handle, struct lease_result result, struct list *owner,
                        call_fn *fn, void *arg)
 {
     struct buf real = {0};
@@ -87,7 +87,7 @@ static void ask_source(const struct pop_source *to, struct str handle, struct po
 }
 
 /* Hides a message for another time. A client that ends waits for the response. */
-static void hide_at(const struct pop_source *to, struct str handle, struct pop_result result)
+static void hide_at(const struct pop_source *to, struct str handle, struct lease_result result)
 {
     if (to->server == NULL)
         return;
@@ -95,7 +95,7 @@ static void hide_at(const struct pop_source *to, struct str handle, struct pop_r
     ask_source(to, handle, result, NULL, hidden, to->server->core);
 }
 
-static const struct pop_result GIVEN_BACK = {GIVE_BACK_MS, .is_free = true};
+static const struct lease_result GIVEN_BACK = {GIVE_BACK_MS, .is_free = true};
 
 /* ---- fetching ---- */
 
@@ -384,13 +384,13 @@ static struct pop_source source_of(const struct process_queue *q)
                                str_from(q->queue->topic), q->k->part.conf.mqClientApiTimeout};
 }
 
-void pop_ask(struct process_queue *q, struct str handle, struct pop_result result, call_fn *fn, void *arg)
+void pop_ask(struct process_queue *q, struct str handle, struct lease_result result, call_fn *fn, void *arg)
 {
     const struct pop_source to = source_of(q);
     ask_source(&to, handle, result, NULL, fn, arg);
 }
 
-void pop_tell(struct process_queue *q, struct str handle, struct pop_result result)
+void pop_tell(struct process_queue *q, struct str handle, struct lease_result result)
 {
     if (result.hide_ms == 0 && acks_keep(q, handle))
         return;
@@ -403,7 +403,7 @@ void pop_tell(struct process_queue *q, struct str handle, struct pop_result resu
 
 void pop_acknowledge_unwanted(struct process_queue *q, struct str handle)
 {
-    pop_tell(q, handle, (struct pop_result){0});
+    pop_tell(q, handle, (struct lease_result){0});
 }
 
 void pop_give_back(struct held_message *h)
@@ -431,6 +431,6 @@ void pop_failed(struct held_message *h, int32_t level, int64_t after_ms)
         ms = delay_level_default_ms(level);
     else if (ms == 0)
         ms = retry_delay_ms(h, delay_level_default_ms(msg_retries_plus(h->m->reconsume_times, FIRST_LEVEL)));
-    lease_end(h, (struct pop_result){ms, .reason = h->reason});
+    lease_end(h, (struct lease_result){ms, .reason = h->reason});
     pop_forget(h);
 }

@@ -198,8 +198,9 @@ static enum crocket_result begin_step(void *member, crocket_message *message)
     assert_true(offset - first_open <= SPAN + PULL);
     key->is_running = true;
     m->running[m->running_count++] = crocket_message_keep(message);
-    if (stalls && below(100) == 0)
+    if (stalls) /* once, while the first messages of other keys wait for this thread */
         now_ns += INT64_C(1000000) * (LOCK_MS * 2 / 3);
+    stalls = false;
     most_at_once = m->running_count > most_at_once ? m->running_count : most_at_once;
     return CROCKET_CONSUME_PENDING;
 }
@@ -333,7 +334,6 @@ static void no_handler_begins_on_an_old_lock(void **state)
     start(1);
     stalls = true;
     finish_all();
-    stalls = false;
 }
 
 static void keys_keep_their_order_through_failures_rebalances_and_crashes(void **state)
