@@ -134,5 +134,6 @@ void broker_member_group_write(struct jw *w, const struct broker_data *group);
 
 /* Returns which of the queues of topic_route_key_queues has a key, as Java's SelectMessageQueueByHash does. count > 0. */
 int32_t route_key_queue(struct str key, int32_t count);
+int32_t route_hash_queue(int32_t key_hash, int32_t count); /* the same, from the key's java_hash */
 
 #endif

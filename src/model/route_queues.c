@@ -147,6 +147,11 @@ bool route_lite_queue(struct queue_data *brokers, size_t count, struct str lite_
 
 int32_t route_key_queue(struct str key, int32_t count)
 {
-    int32_t at = java_hash(key) % count;
+    return route_hash_queue(java_hash(key), count);
+}
+
+int32_t route_hash_queue(int32_t key_hash, int32_t count)
+{
+    int32_t at = key_hash % count;
     return at < 0 ? -at : at;
 }

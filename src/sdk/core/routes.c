@@ -149,7 +149,7 @@ bool route_has_broker(const struct route *r, const struct core_broker *b)
     return false;
 }
 
-const struct route *route_for_keys(const struct route *r)
+struct route *route_for_keys(struct route *r)
 {
     return r->topic->absence.whole ? r->topic->absence.whole : r;
 }

@@ -60,7 +60,7 @@ struct route *route_now(struct core *c, struct str topic);
 
 bool route_has_broker(const struct route *r, const struct core_broker *b);
 /* Returns the route by which sharding keys choose: r, or an earlier one with brokers that are absent (absence.h). */
-const struct route *route_for_keys(const struct route *r);
+struct route *route_for_keys(struct route *r);
 
 /* The sustained load of a topic: see producer/runs.h. */
 struct route_runs {

@@ -1,22 +1,39 @@
 /*
  * The application's threads list their submissions on a sheet, which is one task of the event loop. The sheet is posted
- * with its first line, so no message waits for others. The busier the loop is, the more lines a sheet gets.
+ * with its first entry, so no message waits for others. The busier the loop is, the more entries a sheet gets.
  */
-#include "sdk/producer/send.h"
+#include "sdk/producer/order.h"
 
 #include <stdlib.h>
 
 struct sheet {
-    struct submissions lines; /* a line without a message has a task as its `arg` */
+    struct submissions submitted; /* an entry without a message has a task as its `arg` */
     struct net_task task;
     int64_t in_flight;
     const char *last_topic;
+    struct submission items[PACK_MESSAGES_MAX];
 };
 
 /* Returns false when out of memory. r: NULL if the topic has no route yet. */
+static bool deal_by_key(const struct sheet *sheet, const struct submission *one, struct route *r)
+{
+    crocket_producer *p = sheet->submitted.p;
+    if (r && line_take(p, r, one, sheet->in_flight))
+        return true;
+    struct send *s = send_resume(p, one, core_now_us(p->part.core));
+    if (s == NULL) {
+        lines_split(p);
+        order_starve(p, one->generation);
+        return false;
+    }
+    send_start(s);
+    return true;
+}
+
+/* The same for a message without a sharding key. */
 static bool deal(const struct sheet *sheet, const struct submission *one, struct route *r, struct first_choice *choice)
 {
-    crocket_producer *p = sheet->lines.p;
+    crocket_producer *p = sheet->submitted.p;
     const struct attempt *first = &choice->attempt;
     bool has_queue = r && attempt_choose_first(p, r, sheet->in_flight, choice);
     if (has_queue && pack_take_submission(first, route_sending(r), one))
@@ -36,8 +53,8 @@ static bool deal(const struct sheet *sheet, const struct submission *one, struct
 static void take_sheet(struct net_loop *l, struct net_task *t)
 {
     struct sheet *sheet = LIST_ENTRY(t, struct sheet, task);
-    struct submissions *lines = &sheet->lines;
-    crocket_producer *p = lines->p;
+    struct submissions *all = &sheet->submitted;
+    crocket_producer *p = all->p;
     struct route *r = NULL;
     struct first_choice choice = {0};
     size_t failed = 0;
@@ -45,7 +62,7 @@ static void take_sheet(struct net_loop *l, struct net_task *t)
     if (p->outbox.open == sheet)
         p->outbox.open = NULL;
     pthread_mutex_unlock(&p->outbox.lock);
-    for (const struct submission *one = lines->items; one < lines->items + lines->count; one++) {
+    for (const struct submission *one = all->items; one < all->items + all->count; one++) {
         if (one->m == NULL) {
             struct net_task *task = one->arg;
             task->fn(l, task);
@@ -54,32 +71,33 @@ static void take_sheet(struct net_loop *l, struct net_task *t)
         if (!one->has_same_topic)
             r = route_now(p->part.core, str_from(one->m->topic));
         choice.goes_on &= one->has_same_topic;
-        if (!deal(sheet, one, r, &choice))
-            lines->items[failed++] = *one;
+        if (one->has_key ? !deal_by_key(sheet, one, r) : !deal(sheet, one, r, &choice))
+            all->items[failed++] = *one;
     }
-    lines->count = failed;
-    submissions_give_up(lines);
+    all->count = failed;
+    submissions_give_up(all);
 }
 
-/* The caller holds the lock, so whatever a thread posts after it has written a line runs after that line. */
+/* The caller holds the lock, so whatever a thread posts after it has written an entry runs after that entry. */
 static struct sheet *open_sheet(crocket_producer *p)
 {
     struct sheet *sheet = malloc(sizeof *sheet);
     if (sheet == NULL)
         return NULL;
-    sheet->lines.p = p;
-    sheet->lines.count = 0;
+    sheet->submitted.p = p;
+    sheet->submitted.count = 0;
+    sheet->submitted.items = sheet->items;
     sheet->task = (struct net_task){.fn = take_sheet};
     sheet->last_topic = NULL;
     core_post_one_of_many(p->part.core, &sheet->task);
     return p->outbox.open = sheet;
 }
 
-static void add_line(struct outbox *o, const struct submission *one)
+static void add_entry(struct outbox *o, const struct submission *one)
 {
-    struct submissions *lines = &o->open->lines;
-    lines->items[lines->count++] = *one;
-    if (lines->count == PACK_MESSAGES_MAX)
+    struct submissions *all = &o->open->submitted;
+    all->items[all->count++] = *one;
+    if (all->count == PACK_MESSAGES_MAX)
         o->open = NULL;
 }
 
@@ -91,7 +109,7 @@ bool outbox_submit(crocket_producer *p, struct submission *one, int64_t in_fligh
         one->has_same_topic = sheet->last_topic && strcmp(sheet->last_topic, one->m->topic) == 0;
         sheet->last_topic = crocket_message_keep(one->m)->topic;
         sheet->in_flight = in_flight;
-        add_line(&p->outbox, one);
+        add_entry(&p->outbox, one);
     }
     pthread_mutex_unlock(&p->outbox.lock);
     return sheet != NULL;
@@ -105,7 +123,7 @@ void outbox_post(crocket_producer *p, struct net_task *t, bool is_one_of_many)
     pthread_mutex_lock(&o->lock);
     if (o->open) {
         o->open->last_topic = NULL; /* the task may change the route */
-        add_line(o, &(struct submission){.arg = t});
+        add_entry(o, &(struct submission){.arg = t});
         pthread_mutex_unlock(&o->lock);
     } else if (is_one_of_many) {
         core_post_one_of_many(p->part.core, t);

@@ -1,5 +1,6 @@
 #include "sdk/producer/send.h"
 
+#include "base/javahash.h"
 #include "os/clock.h"
 
 #define ID_NAME   MSG_PROP_UNIQ_KEY "\x01"
@@ -35,13 +36,14 @@ bool pack_suits_submission(const crocket_producer *p, struct submission *one, co
     const struct client_conf *conf = &p->part.conf;
     const crocket_message *m = one->m;
     size_t properties = m->properties.len + ADDED_PROPERTIES;
-    bool needs_send = p->trace || m->chosen || traits->sharding_key || m->recall_handle ||
-                      m->size >= (size_t)conf->compressMsgBodyOverHowmuch;
+    bool needs_send = p->trace || m->chosen || m->recall_handle || m->size >= (size_t)conf->compressMsgBodyOverHowmuch;
     if (!conf->autoBatch || needs_send || m->size > BODY_MAX || !suits(m, traits, properties))
         return false;
     one->size = (uint32_t)m->size;
     one->bytes = (uint32_t)(m->size + properties);
     one->kind = pack_kind(traits);
+    one->has_key = traits->sharding_key != NULL;
+    one->key_hash = one->has_key ? java_hash(str_from(traits->sharding_key)) : 0;
     return true;
 }
 
@@ -197,18 +199,43 @@ void pack_places_read(struct pack_places *p, const struct rem_command *answer)
     if (!p->known)
         return;
     p->ids = p->place.msg_id;
-    p->first_offset = p->place.queue_offset < INT64_MAX - PACK_MESSAGES_MAX ? p->place.queue_offset : -1;
-    p->count = 0;
+    p->first_offset = p->place.queue_offset < INT64_MAX - LINE_MESSAGES_MAX ? p->place.queue_offset : -1;
 }
 
-const struct send_resp *pack_places_next(struct pack_places *p)
+/* The ids of one broker are equally long. */
+static struct str id_at(struct str ids, size_t position)
+{
+    struct str rest = ids, id = STR_NULL;
+    str_split(&rest, ',', &id);
+    size_t at = position * (id.len + 1);
+    return at + id.len <= ids.len && id.len ? str_make(ids.ptr + at, id.len) : STR_NULL;
+}
+
+const struct send_resp *pack_place_at(struct pack_places *p, size_t position)
 {
     if (!p->known)
         return NULL;
-    if (!str_split(&p->ids, ',', &p->place.msg_id))
-        p->place.msg_id = STR_NULL;
+    p->place.msg_id = id_at(p->ids, position);
     /* Just after a static topic's queue has moved, its broker does not know the offsets. */
-    p->place.queue_offset = p->first_offset < 0 ? -1 : p->first_offset + p->count;
-    p->count++;
+    p->place.queue_offset = p->first_offset < 0 ? -1 : p->first_offset + (int64_t)position;
     return &p->place;
+}
+
+bool pack_note_success(struct submissions *all, struct attempt *as_one, const struct pack_success *s)
+{
+    if (!s->places->known || s->answer->code != RESP_SUCCESS)
+        return false;
+    all->place = send_place_of(as_one, as_one->queue->topic, &s->places->place);
+    all->place.offset = s->places->first_offset < 0 ? -1 : s->places->first_offset;
+    if (all->place.queue == NULL || (all->ids = str_dupz(s->places->ids)) == NULL)
+        return false;
+    int64_t now = core_now_us(as_one->server->core);
+    all->born_ms = as_one->born_ms;
+    all->count = s->count;
+    list_del(&as_one->watched);
+    server_heard(as_one->server, now - s->asked_us);
+    pack_learn_stamp(as_one->server, s->answer);
+    sends_count_stored(all->p, (int64_t)s->count, now - s->mean_us);
+    atomic_fetch_add_explicit(&all->p->counts.packed, (int64_t)s->count, memory_order_relaxed);
+    return true;
 }

@@ -27,6 +27,7 @@ struct pack;
 struct route_sending;
 struct send;
 struct submission;
+struct submissions;
 
 enum { PACK_MESSAGES_MAX = 128, PACK_BYTES_MAX = 256 * 1024 };
 
@@ -73,11 +74,22 @@ struct pack_places {
     bool known;
     struct send_resp place;
     struct str ids;
-    int64_t first_offset, count;
+    int64_t first_offset;
 };
 void pack_places_read(struct pack_places *p, const struct rem_command *answer); /* answer may be NULL */
-/* Returns the place of the next message, or NULL if the response has none. */
-const struct send_resp *pack_places_next(struct pack_places *p);
+/* Returns the place of the message at this position of the request, or NULL if the response has none. */
+const struct send_resp *pack_place_at(struct pack_places *p, size_t position);
+
+/* The response to a request of submissions that has not been split. */
+struct pack_success {
+    const struct rem_command *answer;
+    const struct pack_places *places;
+    size_t count;
+    int64_t asked_us; /* from when the broker's latency counts */
+    int64_t mean_us;  /* when the messages began, on average */
+};
+/* Prepares the submissions for submissions_report. Returns false if they need sends, as this is no plain success. */
+bool pack_note_success(struct submissions *all, struct attempt *as_one, const struct pack_success *s);
 
 /* ---- collecting the messages of each queue (collect.c) ---- */
 
@@ -96,8 +108,6 @@ void packs_init(struct packs *all);
 bool pack_take(struct attempt *a);
 /* The same for a submission and its first attempt, which is copied. Returns false if the message needs a send. */
 bool pack_take_submission(const struct attempt *first, struct route_sending *topic, const struct submission *one);
-/* Gives each message of a whole pack a send, and an attempt in the place of the pack's. */
-void pack_split(struct pack *k);
 /* Sends what is collected for the queue, so that a message that leaves alone does not overtake it. */
 void pack_flush(struct packs *all, const crocket_queue *queue);
 /* Separates packs from a producer that is freed. */

@@ -8,7 +8,7 @@
 
 #include <stdlib.h>
 
-enum { STORED_MAX = 1024 }; /* most sends in one call of a crocket_stored_fn */
+enum { STORED_MAX = LINE_MESSAGES_MAX }; /* most sends in one call of a crocket_stored_fn */
 
 /* Successes for one call of a crocket_stored_fn. */
 struct successes {
@@ -141,7 +141,7 @@ static bool joins(struct core_callback *cb, void *reported)
     const struct reported *r = reported;
     const struct submissions *all = pack_of(cb);
     const struct send *s = send_of_callback(cb);
-    if (r->messages + PACK_MESSAGES_MAX > STORED_MAX)
+    if ((size_t)r->messages + (all ? all->count : 1) > STORED_MAX)
         return false;
     if (all)
         return all->p == r->p && all->items[0].stored && all->place.queue;

@@ -12,6 +12,7 @@
 #include "os/clock.h"
 #include "os/thread.h"
 #include "sdk/message.h"
+#include "sdk/producer/line.h"
 #include "wire/remoting/command.h"
 #include <crocket/crocket.h>
 
@@ -215,7 +216,7 @@ static inline int32_t number_in(const struct rem_command *request, const char *f
     return n;
 }
 
-static inline size_t numbers_of(const struct rem_command *request, int32_t numbers[128])
+static inline size_t numbers_of(const struct rem_command *request, int32_t numbers[LINE_MESSAGES_MAX])
 {
     struct msg_batch_entry e;
     bool bad = false;
@@ -225,7 +226,7 @@ static inline size_t numbers_of(const struct rem_command *request, int32_t numbe
         return 1;
     }
     for (struct str rest = request->body; msg_batch_next(&rest, &e, &bad); numbers[n++] = e.flag)
-        assert_true(n < 128);
+        assert_true(n < LINE_MESSAGES_MAX);
     assert_false(bad);
     sim.packs++;
     return n;
@@ -250,10 +251,10 @@ static inline bool has_different_keys(struct str entries)
 static inline void store(int fd, const struct rem_command *request)
 {
     enum fault fault = below(100) < sim.fault_percent ? (enum fault)(1 + below(FAULTS - 1)) : NO_FAULT;
-    int32_t numbers[128], id = number_in(request, "e");
+    int32_t numbers[LINE_MESSAGES_MAX], id = number_in(request, "e");
     int32_t queue = id + (str_eqz(rem_ext(request, "n"), "b") ? (queues_of(rem_ext(request, "b")) + 1) / 2 : 0);
     size_t n = numbers_of(request, numbers);
-    char fields[200];
+    struct buf fields = {0};
     bool has_key = sharding_key_in(rem_ext(request, "i")).len > 0, illegal = sim.wants_key && !has_key;
     if (request->code == REQ_SEND_BATCH_MESSAGE && has_different_keys(request->body)) {
         assert_false(has_key); /* a broker would give it to all messages */
@@ -265,9 +266,11 @@ static inline void store(int fd, const struct rem_command *request)
     for (size_t i = 0; i < n; i++)
         illegal |= numbers[i] < 0;
     sim.refused += illegal;
-    snprintf(fields, sizeof fields,
-             "\"msgId\":\"00\",\"queueId\":\"%d\",\"queueOffset\":\"%lld\",\"MSG_REGION\":\"R\",\"TRACE_ON\":\"true\"",
-             id, (long long)sim.ends[queue]);
+    buf_printf(&fields, "\"msgId\":\"");
+    for (size_t i = 0; i < n; i++) /* an id is the offset, in six digits */
+        buf_printf(&fields, "%s%06lld", i ? "," : "", (long long)sim.ends[queue] + (long long)i);
+    buf_printf(&fields, "\",\"queueId\":\"%d\",\"queueOffset\":\"%lld\",\"MSG_REGION\":\"R\",\"TRACE_ON\":\"true\"%c",
+               id, (long long)sim.ends[queue], 0);
     bool stores = !illegal && fault != BUSY && fault != CLOSES_BEFORE && fault != SILENT_BEFORE;
     sim.records = realloc(sim.records, (sim.record_count + n) * sizeof *sim.records);
     for (size_t i = 0; stores && i < n; i++)
@@ -277,7 +280,8 @@ static inline void store(int fd, const struct rem_command *request)
     else if (!stores && fault != SILENT_BEFORE)
         respond(fd, request, fault == BUSY ? RESP_SYSTEM_BUSY : RESP_MESSAGE_ILLEGAL, "", "");
     else if (fault == NO_FAULT || fault == NOT_REPLICATED)
-        respond(fd, request, fault ? RESP_FLUSH_SLAVE_TIMEOUT : RESP_SUCCESS, fields, "");
+        respond(fd, request, fault ? RESP_FLUSH_SLAVE_TIMEOUT : RESP_SUCCESS, (const char *)fields.data, "");
+    buf_free(&fields);
 }
 
 static struct rem_command request;

@@ -266,14 +266,14 @@ static void a_refused_message_stops_only_its_key(void **state)
     end();
 }
 
-static void keys_do_not_wait_for_a_lost_request_of_others(void **state)
+static void keys_wait_only_briefly_for_a_lost_request_of_others(void **state)
 {
     begin_mixing(NULL);
     sim.next_fault = SILENT_BEFORE;
     submit_keys(21, 25, 0);
     pass_us(1000);
     submit_keys(26, 30, 0);
-    pass_us(9000);
+    pass_us(1010000);
     assert_int_equal(sim.mixed, 2);
     for (int number = 21; number <= 30; number++)
         assert_int_equal(sent[number].safe, number > 25);
@@ -336,6 +336,65 @@ static void a_proxy_that_wants_one_key_refuses_only_once(void **state)
     for (int number = 21; number <= MESSAGES; number++)
         assert_true(sent[number].safe);
     check_store();
+    end();
+}
+
+/* ---- lines ---- */
+
+static void a_line_returns_after_a_refusal(void **state)
+{
+    begin_mixing(NULL);
+    sim.next_fault = BUSY;
+    submit_keys(21, 60, 0);
+    pass_us(2000);
+    submit_keys(61, MESSAGES, 0); /* their keys have sequences, which wait for their retries */
+    pass_us(2000);
+    assert_int_equal(sim.requests, 1);
+    pass_us(30000);
+    assert_int_equal(sim.requests, 1 + KEYS + 1);
+    for (int number = 21; number <= MESSAGES; number++)
+        assert_true(sent[number].safe);
+    check_store();
+    end();
+}
+
+static void a_stop_reaches_the_messages_in_a_line(void **state)
+{
+    for (int until_flush = 0; until_flush < 2; until_flush++) {
+        begin_mixing((const char *const[]){"stopUntilFlush", until_flush ? "true" : "false", NULL});
+        submit_keys(21, 60, 30);
+        pass_us(100);
+        submit_keys(61, MESSAGES, 0);
+        flush();
+        for (int number = 21; number <= MESSAGES; number++)
+            assert_int_equal(sent[number].safe, number < 30 || number % KEYS != 30 % KEYS);
+        check_store();
+        end();
+    }
+}
+
+/* The hash of "5" is 53, so the key moves from queue 5 to queue 1. */
+static void a_key_that_moves_does_not_pass_its_line(void **state)
+{
+    begin_order((const char *const[]){"pollNameServerInterval", "1000", "sendElsewhereAfter", "0", NULL});
+    for (int number = 1; number <= MESSAGES; number++) {
+        crocket_message *m = numbered("T8", number, 10);
+        crocket_message_set(m, CROCKET_SHARDING_KEY, "5");
+        submit(number, 0, m);
+        if (number == 1)
+            flush();
+        if (number != 100)
+            continue;
+        sim.distance_us = 2000000;
+        sim.lacks_b = true;
+        pass_us(1100000);
+        sim.distance_us = 0;
+    }
+    flush();
+    assert_int_equal(sim.record_count, MESSAGES);
+    assert_int_equal(sim.records[MESSAGES - 1].queue, 1);
+    for (int i = 0; i < MESSAGES; i++)
+        assert_int_equal(sim.records[i].number, i + 1);
     end();
 }
 
@@ -442,10 +501,13 @@ int main(int argc, char **argv)
         cmocka_unit_test(keys_of_one_queue_share_a_request),
         cmocka_unit_test(each_fault_of_a_mixed_request_keeps_the_order),
         cmocka_unit_test(a_refused_message_stops_only_its_key),
-        cmocka_unit_test(keys_do_not_wait_for_a_lost_request_of_others),
+        cmocka_unit_test(keys_wait_only_briefly_for_a_lost_request_of_others),
         cmocka_unit_test(all_requests_of_a_broken_connection_are_unsure),
         cmocka_unit_test(requests_before_go_away_are_unsure),
         cmocka_unit_test(a_proxy_that_wants_one_key_refuses_only_once),
+        cmocka_unit_test(a_line_returns_after_a_refusal),
+        cmocka_unit_test(a_stop_reaches_the_messages_in_a_line),
+        cmocka_unit_test(a_key_that_moves_does_not_pass_its_line),
         cmocka_unit_test(a_synchronous_send_waits_behind_others_within_its_time),
     };
     if (argc > 1) {
