@@ -80,7 +80,7 @@ static const char *begin_call(struct server *s, const struct question *q, bool o
     }
     if (!s->core->conf.as_process)
         call->signer = s->core->conf.signer;
-    call->stall_ms = q->stall_ms;
+    call->stall = q->stall;
     if (q->schema)
         rem_schema_write(q->schema, q->header, &call->frame);
     if (q->broker)
@@ -93,7 +93,7 @@ void server_ask(struct server *s, const struct question *q, int64_t timeout_ms, 
     struct rem_call call;
     const char *why = begin_call(s, q, done == NULL, &call);
     if (why == NULL && rem_is_send(q->code))
-        call.flags |= SEND_FAILS_AT_RISK;
+        call.flags |= SEND_FAILS_AT_RISK | SEND_PROGRESS;
     if (why == NULL)
         rem_call_send(&call, q->body, timeout_ms, done, arg);
     else if (done)

@@ -45,7 +45,7 @@ struct question {
     const void *header;
     struct str body;
     const char *broker; /* broker name in the header, as a proxy has one address for all brokers; NULL: any broker */
-    int64_t stall_ms;   /* as in struct rem_call */
+    struct rem_stall stall;
 };
 /* Builds a struct question: QUESTION(REQ_GET_TOPIC_CONFIG, topic_req, .topic = topic). Header fields that are not named
  * are 0 or null. */

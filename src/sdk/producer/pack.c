@@ -148,7 +148,7 @@ bool pack_request_make(struct pack_request *r, struct attempt *a, const struct s
     /* Java's proxy takes the type of the messages from the request, and brokers give its key to all of them. */
     bool one_key = !a->send->m->chosen && sends[0]->sequence == sends[n - 1]->sequence;
     begin_request(r, a, one_key ? str_from(a->send->traits.sharding_key) : STR_NULL, n, bytes);
-    r->stall_ms = attempt_stall_ms(a);
+    r->stall = attempt_stall(a);
     for (size_t i = 0; i < n; i++)
         msg_batch_add_stamped(&r->body, sends[i]->m->flag, sends[i]->body, buf_str(&sends[i]->properties),
                               buf_str(&r->stamp));
@@ -175,7 +175,7 @@ bool pack_request_of_submissions(struct pack_request *r, struct attempt *a, cons
     for (size_t i = 0; i < n; i++)
         bytes += items[i].bytes;
     begin_request(r, a, STR_NULL, n, bytes);
-    r->stall_ms = a->p->part.conf.sendMsgTimeout;
+    r->stall.ms = a->p->part.conf.sendMsgTimeout;
     write_submissions(r, items, n);
     return end_request(r);
 }
@@ -183,7 +183,7 @@ bool pack_request_of_submissions(struct pack_request *r, struct attempt *a, cons
 void pack_request_send(struct pack_request *r, struct server *server, int64_t until_ms, rem_done_fn done, void *arg)
 {
     const struct question q = {REQ_SEND_BATCH_MESSAGE, &send_req_v2_schema, &r->header, buf_str(&r->body),
-                               .stall_ms = r->stall_ms};
+                               .stall = r->stall};
     int64_t left = until_ms - clock_mono_ms();
     server_ask(server, &q, left > 0 ? left : 0, done, arg);
     buf_free(&r->properties);

@@ -59,7 +59,7 @@ void pack_learn_stamp(struct server *server, const struct rem_command *answer);
 struct pack_request {
     struct send_req header;
     struct buf properties, body, stamp;
-    int64_t stall_ms; /* see attempt_stall_ms */
+    struct rem_stall stall; /* see attempt_stall */
 };
 /* Builds the request with n messages for the queue and broker of the first one's attempt, and sets a->born_ms. Returns
  * false when out of memory. The messages of a sequence have to be adjacent. */

@@ -241,7 +241,8 @@ static bool transmit(struct rem_channel *ch, struct forwarded *f, struct str not
         call.remark = note;
     }
     call.flags |= f->send_flags;
-    call.stall_ms = f->timeout_ms;
+    call.stall.ms = f->timeout_ms;
+    call.client = f->fetch.to;
     rem_call_send(&call, rem_copy_body(&f->request), f->timeout_ms, done, f);
     if (oneway)
         finish(f, FORWARD_RESPONDED, NULL, NULL);

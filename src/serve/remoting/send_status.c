@@ -11,7 +11,7 @@ struct producer_traits producer_traits_of(const struct rem_command *request)
     /* All releases of Crocket name themselves so. RocketMQ's client for C++ reports 4.6.0. */
     bool is_crocket = request->language == REM_LANG_CPP && request->version == ROCKETMQ_VERSION;
     if (is_crocket || (request->flag & FORWARDED_FLAG))
-        return (struct producer_traits){false, request->flag & SEND_FAILS_AT_RISK};
+        return (struct producer_traits){false, request->flag & (SEND_FAILS_AT_RISK | SEND_PROGRESS)};
     return (struct producer_traits){true, SEND_FAILS_AT_RISK};
 }
 

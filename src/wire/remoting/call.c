@@ -40,7 +40,7 @@ struct pending {
     void *arg;
     struct rem_calls *calls;
     struct rem_open_send send; /* in no list unless the request is a send */
-    int64_t stall_ms;
+    struct rem_stall stall;
 };
 
 /* A request that waits for the nonce. */
@@ -99,13 +99,13 @@ static void timed_out(struct net_loop *loop, struct net_timer *t)
 {
     struct pending *p = LIST_ENTRY(t, struct pending, timer);
     const struct rem_progress *progress = &p->calls->progress;
-    int64_t left = progress->link.progress_ms + p->stall_ms - net_loop_now_ms(loop);
+    int64_t left = rem_stall_end_ms(p->stall, &progress->link) - net_loop_now_ms(loop);
     if (left > 0) {
         net_timer_set(loop, t, left);
         return;
     }
     /* Otherwise the broker would store the message when it reads again, long after its sender has given up. */
-    if (p->stall_ms && rem_progress_is_blocked(progress, &p->send))
+    if (p->stall.ms && rem_progress_is_blocked(progress, &p->send))
         net_conn_close(p->calls->conn, "it has stopped reading");
     finish_call(loop, p, NULL, REM_TIMED_OUT, "no answer in time");
 }
@@ -232,7 +232,8 @@ static bool begin_call(struct rem_call *call, struct net_conn *c, int32_t code, 
     call->oneway = oneway;
     call->signer = NULL;
     call->flags = 0;
-    call->stall_ms = 0;
+    call->stall = (struct rem_stall){0};
+    call->client = (struct net_ref){0};
     call->version = ROCKETMQ_VERSION;
     call->remark = STR_NULL;
     call->relay[0] = '\0';
@@ -264,8 +265,10 @@ void rem_call_send(struct rem_call *call, struct str body, int64_t timeout_ms, r
     p->calls = calls;
     list_init(&p->send.node);
     if (rem_is_send(call->code)) {
-        p->stall_ms = call->stall_ms;
-        rem_progress_add(&calls->progress, &p->send, call->conn, body.len, p->stall_ms > 0);
+        p->stall = call->stall;
+        if (call->flags & SEND_PROGRESS)
+            p->send.client = call->client;
+        rem_progress_add(&calls->progress, &p->send, call->conn, body.len, p->stall.ms > 0);
     }
     p->timer.fn = timed_out;
     list_add_tail(&calls->waiting, &p->node);
@@ -279,6 +282,10 @@ static void take_answer(struct net_conn *c, const struct rem_command *response)
     struct rem_calls *calls = *net_conn_state(c);
     if (calls == NULL)
         return;
+    if (response->flag & SEND_PROGRESS) {
+        rem_progress_reported(&calls->progress);
+        return;
+    }
     if (calls->nonce_state != NONCE_UNASKED && response->opaque == calls->nonce_opaque) {
         if (calls->is_unconfirmed && !confirm(calls, response))
             return;

@@ -33,11 +33,10 @@ struct rem_call {
     bool oneway;
     /* Signer of the request; NULL: unsigned. Calls over a channel begin with rem_own_signer(). */
     const struct rem_signer *signer;
-    int32_t flags;   /* flags of the frame, in addition to REM_FLAG_ONEWAY */
-    int32_t version; /* library version of the client that the request comes from */
-    /* A send does not time out until the sends of its connection have made no progress for so long (progress.h).
-     * 0: only its timeout counts. */
-    int64_t stall_ms;
+    int32_t flags;          /* flags of the frame, in addition to REM_FLAG_ONEWAY */
+    int32_t version;        /* library version of the client that the request comes from */
+    struct rem_stall stall; /* only for a send */
+    struct net_ref client;  /* whose send is forwarded; it gets reports of progress if `flags` has SEND_PROGRESS */
     struct str remark;
     char relay[REM_RELAY_ADDRESS]; /* address of the client for which the request is sent; "": none */
 };

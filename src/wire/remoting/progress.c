@@ -1,8 +1,38 @@
 #include "wire/remoting/progress.h"
 
 #include "base/minmax.h"
+#include "wire/remoting/send_flags.h"
 
-enum { LOOK_MS = 100 };
+enum { LOOK_MS = 100, REPORT_MS = 500 };
+
+int64_t rem_stall_end_ms(struct rem_stall stall, const struct rem_link *link)
+{
+    return (stall.is_awaited ? min_i64(link->progress_ms, link->busy_ms) : link->progress_ms) + stall.ms;
+}
+
+static void report_to(struct net_conn *client)
+{
+    struct rem_frame f;
+    rem_frame_begin(&f, net_conn_out(client), RESP_SUCCESS);
+    rem_frame_header_end(&f, REM_FLAG_RESPONSE | SEND_PROGRESS, 0, STR_NULL);
+    rem_frame_finish(&f, 0);
+    net_conn_written(client);
+}
+
+static void report_to_clients(struct net_loop *loop, struct rem_progress *p)
+{
+    int64_t now = net_loop_now_ms(loop);
+    const struct net_conn *last = NULL;
+    if (now - p->reported_ms < REPORT_MS || now - min_i64(p->link.progress_ms, p->link.busy_ms) > LOOK_MS)
+        return;
+    p->reported_ms = now;
+    LIST_EACH(s, &p->sends, struct rem_open_send, node) {
+        struct net_conn *client = s->client.loop == loop ? net_ref_get(s->client) : NULL;
+        if (client && client != last)
+            report_to(client);
+        last = client;
+    }
+}
 
 static void look(struct net_loop *loop, struct net_timer *t)
 {
@@ -22,6 +52,7 @@ static void look(struct net_loop *loop, struct net_timer *t)
     if (has_moved && before.delivery.queued > 0 && now.queued > 0)
         p->link.busy_ms = net_loop_now_ms(loop);
     p->last = (struct rem_look){now, p->end, now.delivered < oldest_end && oldest_end <= before.end};
+    report_to_clients(loop, p);
     net_timer_set(loop, t, LOOK_MS);
 }
 
@@ -47,6 +78,12 @@ void rem_progress_answered(struct rem_progress *p, const struct rem_open_send *s
 {
     if (p->sends.next == &s->node)
         p->link.progress_ms = net_loop_now_ms(net_conn_loop(p->conn));
+}
+
+void rem_progress_reported(struct rem_progress *p)
+{
+    if (!list_empty(&p->sends))
+        p->link.progress_ms = p->link.busy_ms = net_loop_now_ms(net_conn_loop(p->conn));
 }
 
 bool rem_progress_is_blocked(const struct rem_progress *p, const struct rem_open_send *s)

@@ -1,4 +1,4 @@
-/* Crocket's flags in the header of a send. They tell a master that the producer cannot take a late status for a success. */
+/* Crocket's flags in the header of a send. They tell a server what the producer understands. */
 #ifndef CROCKET_WIRE_REMOTING_SEND_FLAGS_H
 #define CROCKET_WIRE_REMOTING_SEND_FLAGS_H
 
@@ -12,7 +12,11 @@ static inline bool rem_is_send(int32_t code)
     return code == REQ_SEND_MESSAGE || code == REQ_SEND_MESSAGE_V2 || code == REQ_SEND_BATCH_MESSAGE;
 }
 
-enum { SEND_FAILS_AT_RISK = 1 << 10 }; /* the client, or the server that forwards it, turns REM_AT_RISK into an error */
+enum {
+    SEND_FAILS_AT_RISK = 1 << 10, /* the client, or the server that forwards it, turns REM_AT_RISK into an error */
+    /* In a send: a server that forwards it may report progress. In a response: this is such a report (progress.h). */
+    SEND_PROGRESS = 1 << 11,
+};
 
 /* Header field in a response with a status: failUnconfirmedSends is false, so the application gets that status. */
 #define SEND_KEEPS_STATUS "keepsStatus"

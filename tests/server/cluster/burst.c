@@ -1,6 +1,7 @@
 /*
  * burst TOPIC COUNT SIZE KEYS: sends COUNT random bodies of SIZE bytes as fast as the producer takes them, with default
- * settings and so many sharding keys, which may be 0. Each body begins with its number. For program/slow_links, it
+ * settings and so many sharding keys, which may be 0. Each body begins with its number, and the last message is sent
+ * synchronously, behind all others. For program/slow_links, it
  * prints the client's statistics, and ends with 1 if a send has failed.
  */
 #include <crocket/crocket.h>
@@ -38,7 +39,8 @@ int main(int argc, char **argv)
         crocket_message *m = crocket_message_new(argv[1], body, size);
         if (keys)
             crocket_message_set_number(m, CROCKET_SHARDING_KEY, i % keys);
-        if (!crocket_send_async(producer, m, note_result, NULL, &err))
+        bool is_last = i == count - 1;
+        if (is_last ? !crocket_send(producer, m, &err) : !crocket_send_async(producer, m, note_result, NULL, &err))
             note_result(NULL, m, err);
         crocket_message_free(m);
     }

@@ -122,6 +122,8 @@ elif sys.argv[1] == "proxy":
     start_cluster()
     servers.start("proxy", f"proxy -n {machines.list_of(machines.FIRST, ';')}")
     check_burst("plain", "20mbit", 4000, 10000)
+    check_burst("large", "4mbit", 2, 2 << 20)
+    check_burst("keys", "2mbit", 2000, 1000, keys=3)
 elif sys.argv[1] == "forwarded":
     start_cluster()
     check_forwarding(1000)

@@ -227,7 +227,8 @@ static void pass(struct relayed_client *g, const struct rem_command *c, struct n
     as_client(&call, g);
     if (p)
         call.flags |= p->producer.flags;
-    call.stall_ms = ANSWER_MS;
+    call.stall.ms = ANSWER_MS;
+    call.client = g->client;
     rem_frame_fields_of(&call.frame, c);
     rem_call_send(&call, c->body, ANSWER_MS + wait_of(c), answered, p);
 }
