@@ -1,5 +1,6 @@
 /* Formats offset message ids (store host and offset) and the unique message ids that clients create. */
 #include <arpa/inet.h>
+#include <endian.h>
 #include <pthread.h>
 #include <stdatomic.h>
 #include <stdio.h>
@@ -11,31 +12,27 @@
 #include "os/clock.h"
 #include "os/host.h"
 
-/* Writes the eight digits of a number. */
-static inline void hex_of_32(char *out, uint64_t digits)
+/* Writes the 16 digits of a number. */
+static inline void hex_of_64(char *out, uint64_t number)
 {
-    const uint64_t ones = UINT64_C(0x0101010101010101);
-    /* Spread the number out, until each byte has one digit. */
-    digits = (digits | digits << 16) & UINT64_C(0x0000FFFF0000FFFF);
-    digits = (digits | digits << 8) & UINT64_C(0x00FF00FF00FF00FF);
-    digits = (digits | digits << 4) & 15 * ones;
-    uint64_t are_letters = (digits + 6 * ones) >> 4 & ones;
-    put_be64(out, digits + '0' * ones + are_letters * ('A' - '9' - 1));
-}
-
-/* Both kinds of ids end with such a number. */
-static void hex_of_64(char *out, uint64_t number)
-{
-    hex_of_32(out, number >> 32);
-    hex_of_32(out + 8, number & UINT32_MAX);
+    typedef int8_t digits __attribute__((vector_size(16)));
+    typedef uint64_t words __attribute__((vector_size(16)));
+    const words bytes = {htobe64(number)};
+    const digits high = (digits)(bytes >> 4), low = (digits)bytes;
+    digits text = __builtin_shufflevector(high, low, 0, 16, 1, 17, 2, 18, 3, 19, 4, 20, 5, 21, 6, 22, 7, 23) & 15;
+    text += '0' + ((text > 9) & ('A' - '9' - 1));
+    memcpy(out, &text, sizeof text);
 }
 
 size_t msg_id_format(char out[MSG_ID_MAX], const struct msg_host *store_host, int64_t physical_offset)
 {
     size_t n = store_host->addr_len == 16 ? 16 : 4;
-    for (size_t i = 0; i < n; i += 4)
-        hex_of_32(out + 2 * i, get_be32(store_host->addr + i));
-    hex_of_32(out + 2 * n, (uint32_t)store_host->port);
+    if (n == 16) {
+        hex_of_64(out, get_be64(store_host->addr));
+        hex_of_64(out + 16, get_be64(store_host->addr + 8));
+    }
+    uint64_t last_of_address = get_be32(store_host->addr + n - 4);
+    hex_of_64(out + 2 * n - 8, last_of_address << 32 | (uint32_t)store_host->port);
     hex_of_64(out + 2 * n + 8, (uint64_t)physical_offset);
     return 2 * (n + 12);
 }

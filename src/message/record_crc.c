@@ -30,13 +30,23 @@ static int parse(const char *p, uint64_t *crc)
     return good;
 }
 
+/* The same as a full match in parse, eight digits at a time: each record that is read comes here. */
+static bool is_crc_property(const char *p)
+{
+    const uint64_t ones = UINT64_C(0x0101010101010101);
+    const char *digits = p + NAME_SIZE + 1;
+    uint64_t first = get_be64(digits) ^ '0' * ones, last = get_be64(digits + DIGITS - 8) ^ '0' * ones;
+    bool are_digits = ((first | last | (first + 6 * ones) | (last + 6 * ones)) & 0xF0 * ones) == 0;
+    return are_digits && memcmp(p, MSG_PROP_CRC32, NAME_SIZE) == 0 && p[NAME_SIZE] == NAME_END &&
+           digits[DIGITS] == PAIR_END;
+}
+
 struct str msg_properties_own(struct str properties)
 {
-    uint64_t crc;
     if (properties.len < MSG_RECORD_CRC_SIZE)
         return properties;
     const char *last = properties.ptr + properties.len - MSG_RECORD_CRC_SIZE;
-    if (memcmp(last, MSG_PROP_CRC32, NAME_SIZE) == 0 && parse(last, &crc) == MSG_RECORD_CRC_SIZE)
+    if (is_crc_property(last))
         properties.len -= MSG_RECORD_CRC_SIZE;
     return properties;
 }
