@@ -113,13 +113,13 @@ static PyObject *new_body(PyObject *body)
     return PyUnicode_CheckExact(body) ? PyUnicode_AsUTF8String(body) : NULL;
 }
 
-static void set_members(PyObject *m, PyObject *native, PyObject *topic, PyObject *body, PyObject *properties)
+static void set_members(PyObject *m, PyObject *topic, PyObject *body, PyObject *properties)
 {
-    replace(&SLOT(m, Message, _native), native);
+    replace(&SLOT(m, Message, _native), Py_None);
     replace(&SLOT(m, Message, _read_topic), topic);
     replace(&SLOT(m, Message, _read_body), body);
     replace(&SLOT(m, Message, _read_properties), properties);
-    replace(&SLOT(m, Message, _read_flag), native == Py_None ? zero : Py_None);
+    replace(&SLOT(m, Message, _read_flag), zero);
     replace(&SLOT(m, Message, _read_receipt), Py_None);
     replace(&SLOT(m, Message, _chosen_queue), Py_None);
     replace(&SLOT(m, Message, _hash), Py_None);
@@ -137,7 +137,7 @@ static PyObject *fill(PyObject *module, PyObject *const *arguments, Py_ssize_t c
     PyObject *body = properties ? new_body(contents) : NULL;
     PyObject *is_filled = body ? Py_True : Py_False;
     if (body)
-        set_members(message, Py_None, topic, body, properties);
+        set_members(message, topic, body, properties);
     else
         PyErr_Clear();
     Py_DecRef(topic);
@@ -180,9 +180,14 @@ crocket_message *small_library_message(PyObject *const arguments[6])
 
 PyObject *message_received(PyObject *native)
 {
-    PyObject *message = allocate(package.Message);
-    if (message)
-        set_members(message, native, Py_None, Py_None, Py_None);
+    PyObject *message = allocate(package.Message), *none = Py_None; /* which is immortal, and so needs no references */
+    if (message == NULL)
+        return NULL;
+    SLOT(message, Message, _native) = ref(native);
+    SLOT(message, Message, _read_topic) = SLOT(message, Message, _read_body) = none;
+    SLOT(message, Message, _read_properties) = SLOT(message, Message, _read_flag) = none;
+    SLOT(message, Message, _read_receipt) = SLOT(message, Message, _chosen_queue) = SLOT(message, Message, _hash) =
+        none;
     return message;
 }
 
