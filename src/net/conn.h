@@ -71,6 +71,7 @@ struct net_protocol {
     int64_t handshake_ms;   /* how long a TLS handshake may take; 0: 10 s */
     int32_t lost_ms; /* ms of silence after which the peer's machine counts as lost; 0: only idle_timeout_ms applies */
     int32_t connect_ms; /* time limit for connecting to the last of the peer's addresses, in ms; 0: the kernel's own */
+    bool uses_pages;    /* long frames are received into pages (net/page.h); `data` must use a whole frame at once */
 };
 
 /* Splits "host:port" or "[v6]:port"; the host is without brackets. Returns false if the text is not an address. */

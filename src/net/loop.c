@@ -7,6 +7,7 @@
 #include "net/held.h"
 #include "net/lookup.h"
 #include "net/loop_internal.h"
+#include "net/page.h"
 #include "os/clock.h"
 #include "os/deadline.h"
 #include "os/grace.h"
@@ -123,10 +124,10 @@ void net_timer_set(struct net_loop *l, struct net_timer *t, int64_t delay_ms)
 
 void net_timer_cancel(struct net_loop *l, struct net_timer *t)
 {
-    net_assert_on_loop(l);
     size_t i = t->heap_index;
     if (i == 0)
         return;
+    net_assert_on_loop(l);
     t->heap_index = 0;
     struct net_timer *last = l->heap[l->heap_len--];
     if (last == t)
@@ -278,6 +279,7 @@ void net_loop_free(struct net_loop *l)
     net_conn_close_all(l);
     /* runs tasks that worker threads posted after the loop had ended, as the tasks free their own memory */
     run_inbox(l);
+    pages_forget_loop(l);
     if (l->epoll_fd >= 0)
         close(l->epoll_fd);
     if (l->event_fd >= 0)

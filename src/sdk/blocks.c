@@ -30,8 +30,10 @@ static struct spare_blocks {
 static size_t class_of(size_t size)
 {
     size_t i = 0;
-    while (i < SIZES && sizes[i] < size)
-        i++;
+#pragma GCC unroll 16
+    for (; i < SIZES; i++)
+        if (size <= sizes[i])
+            break;
     return i;
 }
 

@@ -1,6 +1,6 @@
 /*
  * A message of the application, to send or received: one block of memory with topic, body and properties, until those
- * outgrow it. References are counted, since the application may free a message while it is being sent.
+ * outgrow it. A received body may stay in its response instead. References are counted, since the application may free a message while it is being sent.
  *
  * Threads: one at a time, but any thread may take and release references.
  */
@@ -22,6 +22,7 @@ struct crocket_message {
     size_t block_size;
     const char *topic, *body; /* each text is followed by a NUL byte */
     size_t size;
+    struct page *page; /* has the body (net/page.h); NULL: the block has it */
     struct property_list properties;
     int32_t flag, sys_flag, reconsume_times;
     enum crocket_status status;
@@ -48,8 +49,9 @@ struct crocket_message {
 /* Copies a message that a broker has delivered, with its body decompressed. Returns NULL when out of memory, or with
  * *damaged (may be NULL) if the body can never be decompressed. */
 crocket_message *message_received(const struct msg *m, struct str broker_name, bool *damaged);
-/* The same for a consumer. The delay of this delivery is left out, because the handler may set one for the next. */
-crocket_message *message_delivered(const struct msg *m, const crocket_queue *queue, bool *damaged);
+/* The same for a consumer. The delay of this delivery is left out, because the handler may set one for the next.
+ * page: has the record, which cannot be decoded again afterwards; may be NULL. */
+crocket_message *message_delivered(const struct msg *m, const crocket_queue *queue, struct page *page, bool *damaged);
 /* Sets a property, also one that applications must not set. */
 bool message_put(crocket_message *m, const char *name, struct str value);
 static inline bool message_is_received(const crocket_message *m)

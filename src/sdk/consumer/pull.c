@@ -7,6 +7,7 @@
 
 #include "base/log.h"
 #include "model/logic_queue.h"
+#include "net/page.h"
 #include "os/clock.h"
 #include "sdk/blocks.h"
 #include "wire/remoting/codes.h"
@@ -95,8 +96,9 @@ bool pull_take_message(struct process_queue *q, const struct msg *r, struct str 
     m.topic = topic_of(q, r);
     const crocket_queue *queue = q->pop ? queue_of(m.topic, q->queue->name.broker_name, m.queue_id) : q->queue;
     struct held_message *h = held_new();
+    struct page *page = q->pop ? NULL : net_loop_page(consumer_loop(q->k)); /* pop.c decodes a record more than once */
     bool damaged = false;
-    crocket_message *message = h && keep_original(q, m, h) ? message_delivered(&m, queue, &damaged) : NULL;
+    crocket_message *message = h && keep_original(q, m, h) ? message_delivered(&m, queue, page, &damaged) : NULL;
     if (message == NULL) {
         crocket_message_free(h ? h->original : NULL);
         block_free(h, sizeof *h);

@@ -238,6 +238,7 @@ struct core *core_new(const struct core_conf *conf, struct err *err)
     c->protocol = rem_channel_protocol;
     c->protocol.lost_ms = 0; /* no time limit, as server.c checks whether servers still answer */
     c->protocol.connect_ms = 3000;
+    c->protocol.uses_pages = true;
     c->protocol.tls = copy.tls;
     c->protocol.plain = copy.tls == NULL && !copy.as_process;
     list_init(&c->members);

@@ -53,7 +53,7 @@ static void odd_properties_are_read_as_the_broker_reads_them(void **state)
             for (size_t i = 0, digits = n; i < len; i++, digits /= sizeof bytes)
                 text[5 + i] = bytes[digits % sizeof bytes];
             const struct msg r = {.topic = STR_LIT("T"), .body = STR_LIT(""), .properties = str_make(text, 5 + len)};
-            crocket_message *m = message_delivered(&r, queue, NULL);
+            crocket_message *m = message_delivered(&r, queue, NULL, NULL);
             const char *got_name, *got_value;
             size_t at = 0;
             for (struct str rest = r.properties, name, value; msg_property_next(&rest, &name, &value);)
@@ -136,7 +136,7 @@ static void properties_outgrow_the_message(void **state)
 static void expect_only_last(struct str properties)
 {
     const struct msg r = {.topic = STR_LIT("T"), .body = STR_LIT("hello"), .properties = properties};
-    crocket_message *m = message_delivered(&r, crocket_queue_of("T", "b", 1), NULL);
+    crocket_message *m = message_delivered(&r, crocket_queue_of("T", "b", 1), NULL, NULL);
     const char *name, *value;
     size_t at = 0;
     assert_true(crocket_message_next(m, &at, &name, &value));
