@@ -62,6 +62,7 @@ static void take_sheet(struct net_loop *l, struct net_task *t)
     if (p->outbox.open == sheet)
         p->outbox.open = NULL;
     pthread_mutex_unlock(&p->outbox.lock);
+    p->packs.in_flight = sheet->in_flight;
     for (const struct submission *one = all->items; one < all->items + all->count; one++) {
         if (one->m == NULL) {
             struct net_task *task = one->arg;

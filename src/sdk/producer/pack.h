@@ -98,12 +98,17 @@ struct packs {
     struct map newest;    /* the last pack of each queue, by the address of the queue */
     struct pack *last;    /* the one of them that was opened last, which a run finds without the map; or NULL */
     struct list due;      /* those that leave at the end of the round */
-    struct list others;   /* those that wait, or are in flight */
+    struct list wide;     /* those that wait for their turn under a wide load, oldest first */
+    struct list others;   /* those that wait for a response, or are in flight */
+    size_t sent;          /* how many are in flight */
     struct net_task task; /* runs at the end of the round */
     bool posted;
+    int64_t in_flight; /* messages of the producer, when it took the last submission */
 };
 
 void packs_init(struct packs *all);
+/* Returns whether the producer has a high load that is spread over many queues, as of many topics. */
+bool packs_are_wide(const struct packs *all);
 /* Has the attempt leave with others. Returns false if it has to leave alone. */
 bool pack_take(struct attempt *a);
 /* The same for a submission and its first attempt, which is copied. Returns false if the message needs a send. */

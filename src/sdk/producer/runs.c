@@ -1,15 +1,12 @@
 #include "sdk/producer/runs.h"
 
-enum { SHARE = 8 };
+#include "base/minmax.h"
 
-static int64_t least(int64_t a, int64_t b)
-{
-    return a < b ? a : b;
-}
+enum { SHARE = 8, WIDE_PAUSE_US = 10 * RUNS_PAUSE_US };
 
 bool run_goes_on(struct route_runs *r, const struct run_case *m)
 {
-    if (m->now_us - r->crowded_us > RUNS_PAUSE_US || m->flushed_us > r->crowded_us)
+    if (m->now_us - r->crowded_us > (m->is_wide ? WIDE_PAUSE_US : RUNS_PAUSE_US) || m->flushed_us > r->crowded_us)
         *r = (struct route_runs){0};
     if (m->in_flight > RUNS_CROWDED)
         r->crowded_us = m->now_us;
@@ -18,8 +15,10 @@ bool run_goes_on(struct route_runs *r, const struct run_case *m)
     int64_t queues = (int64_t)m->queues;
     r->most_in_flight = m->in_flight > r->most_in_flight ? m->in_flight : r->most_in_flight;
     /* The runs of one broker are together no longer than what is in flight: more would only leave the others idle. */
-    int64_t length = least(++r->sent / (SHARE * queues), r->most_in_flight * (int64_t)m->brokers / queues);
-    if (++r->given < least(length, RUNS_LONGEST))
+    int64_t length = min_i64(++r->sent / (SHARE * queues), r->most_in_flight * (int64_t)m->brokers / queues);
+    if (m->is_wide)
+        length = max_i64(length, min_i64(r->sent / queues, RUNS_WIDE));
+    if (++r->given < min_i64(length, RUNS_LONGEST))
         return true;
     r->given = 0;
     return false;

@@ -9,6 +9,9 @@
  *                                 when that is RUNS_PAUSE_US ago, or the application has flushed
  *   runs only grow, and slowly    two queues differ by at most one run, which is about 1/8 of what each has got since
  *
+ * A load on many topics gives each of them few messages at a time. Then runs grow eight times as fast up to RUNS_WIDE,
+ * and outlast a pause that is ten times as long.
+ *
  * No clock and no I/O. Threads: the event loop.
  */
 #ifndef CROCKET_SDK_PRODUCER_RUNS_H
@@ -16,7 +19,7 @@
 
 #include "sdk/core/routes.h"
 
-enum { RUNS_CROWDED = 100, RUNS_PAUSE_US = 50000, RUNS_LONGEST = 128 };
+enum { RUNS_CROWDED = 100, RUNS_PAUSE_US = 50000, RUNS_LONGEST = 128, RUNS_WIDE = 32 };
 
 /* A message that has got its queue. */
 struct run_case {
@@ -24,6 +27,7 @@ struct run_case {
     int64_t flushed_us; /* when the application last waited for all its messages */
     int64_t in_flight;
     size_t queues, brokers; /* of the topic; at least 1 */
+    bool is_wide;           /* see packs_are_wide */
 };
 
 /* Counts the message. Returns whether the next one goes to the same queue. */

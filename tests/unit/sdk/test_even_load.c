@@ -193,6 +193,31 @@ static void a_large_message_is_not_sent_twice_for_taking_longer(void **state)
     assert_int_equal(copies_of(2 << 20, 600), 2); /* the broker is silent */
 }
 
+static void many_topics_in_turn_share_requests(void **state)
+{
+    enum { MANY = 520, ROUNDS = 200 };
+    static int of_topic[MANY][8];
+    begin(1, NULL);
+    sim.distance_us = 2000;
+    for (int i = 0; i < MANY * ROUNDS; i++) {
+        char topic[16];
+        snprintf(topic, sizeof topic, "%c%0*d", "Aa"[i % 2] + i % MANY / 2 % 26, 1 + i % MANY / 52, 8);
+        crocket_message *m = numbered(topic, 1, 10);
+        while (!crocket_send_async(producer, m, count, of_topic[i % MANY], NULL))
+            pass_us(100);
+        crocket_message_free(m);
+        if (i % 100 == 0)
+            pass_us(100);
+    }
+    flush();
+    print_message("%d requests\n", sim.requests);
+    assert_in_range(sim.requests, 1, MANY * ROUNDS / 4);
+    for (int topic = 0; topic < MANY; topic++)
+        for (int queue = 0; queue < 8; queue++)
+            assert_in_range(of_topic[topic][queue], ROUNDS / 8 / 2, ROUNDS / 8 * 2);
+    end();
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -201,6 +226,7 @@ int main(void)
         cmocka_unit_test(each_message_keeps_its_time_limit),
         cmocka_unit_test(only_a_far_broker_has_several_packs_in_flight),
         cmocka_unit_test(packs_cost_no_round_trip),
+        cmocka_unit_test(many_topics_in_turn_share_requests),
         cmocka_unit_test(a_steady_stream_is_packed),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
