@@ -296,7 +296,7 @@ static int64_t pause_of(struct core_topic *t)
     if (t->route == NULL)
         return pace_pause_ms(&t->retry_ms, INT64_MAX);
     t->retry_ms = 0;
-    return t->is_new ? NEW_MS : t->core->conf.route_ms;
+    return t->route->is_new ? NEW_MS : t->core->conf.route_ms; /* also after a request without an answer */
 }
 
 static void set_timer(struct core_topic *t, int64_t ms)

@@ -184,7 +184,8 @@ def outage():
     """While the only server is down, a send fails as Celery's users expect. Afterwards the same sender and worker go on."""
     command = f"server --data outage {OTHER_PORTS}"
     server = servers.start("outage-server", command, **SMALL, haListenPort=20912)
-    app = Application(f"crocket://{OTHER_NAMES}", **LATE, task_publish_retry_policy={"max_retries": 1})
+    rarely = {"pollNameServerInterval": 600_000}  # the worker must still look for its topic, which is created just before the crash
+    app = Application(f"crocket://{OTHER_NAMES}", **LATE, task_publish_retry_policy={"max_retries": 1}, broker_transport_options=rarely)
     worker = app.worker("outage")
     app.send("note", "outage delayed", countdown=3)
     server.crash()
