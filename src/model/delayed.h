@@ -28,7 +28,7 @@ struct delayed_query {
     int32_t max;
 };
 
-enum { DELAYED_LIST_MAX = 10000, DELAYED_CANCEL_MAX = 256 }; /* messages in one request */
+enum { DELAYED_LIST_MAX = 10000, DELAYED_CANCEL_MAX = 64 }; /* messages in one request */
 
 const char *delayed_state_name(enum delayed_state state);                              /* for JSON */
 const char *delayed_state_text(enum delayed_state state);                              /* for people */

@@ -3,6 +3,7 @@
 
 #include "admin/group/dead_letter_command.h"
 #include "admin/print/time_text.h"
+#include "client/admin/group.h"
 #include "model/rate.h"
 
 #include <errno.h>
@@ -72,12 +73,30 @@ static void print_reasons(struct output *o, const struct dead_result *r)
         output_text(o, "and %lld with other reasons, which --json lists\n", (long long)others);
 }
 
+/* A mistyped name must not look like a group without dead letters. */
+static int check_exists(struct rmq_client *c, struct str group, struct err *err)
+{
+    struct rmq_brokers masters;
+    if (rmq_masters(c, NULL, &masters, err))
+        return -1;
+    for (size_t i = 0; i < masters.count; i++) {
+        const struct group_config *found = NULL;
+        if (rmq_find_own_group(c, masters.items[i].address, group, &found, err))
+            return -1;
+        if (found)
+            return 0;
+    }
+    return err_set(err, ENOENT, "there is no group %.*s", STR_ARG(group));
+}
+
 static int count(struct admin *a, struct err *err)
 {
     struct dead_order o = {.action = DEAD_COUNT};
     struct dead_result r;
     if (read_selection(a, &o.selection, err) || rmq_dead_prepare(&a->client, &o, err) ||
         rmq_dead_run(&a->client, &o, &r, err))
+        return -1;
+    if (o.range_count == 0 && o.missed == NULL && check_exists(&a->client, o.selection.group, err))
         return -1;
     if (a->out.json)
         jw_members(&a->out.w, JW("kind", "group"), JW("name", o.selection.group));

@@ -33,7 +33,7 @@ async function sortOut(page, name) {
     const { violations } = await page.evaluate("axe.run()");
     assert.deepStrictEqual(violations.map((/** @type {{ id: string }} */ one) => `${step}: ${one.id}`), []);
   };
-  const add = (/** @type {string} */ reason) => api("message/send", { topic: `%DLQ%${name}`, body: "x", properties: { __FAILURE_REASON: reason } });
+  const add = (/** @type {string} */ reason) => api("message/send", { topic: `%DLQ%${name}`, body: "x", properties: { __FAILURE_REASON: reason, RETRY_TOPIC: name } });
   const waiting = async () => (await api(`dead-letters?group=${name}`)).reasons.map((/** @type {{ reason: string, count: number }} */ one) => [one.reason, one.count]);
 
   await api("group/create", { name });

@@ -61,6 +61,7 @@ def same_as_dry_run(command):
 
 
 assert waiting() == {}
+exits(1, "there is no group misspelt", "dead misspelt")
 fail(138, lambda n: (SMTP, KEY, "")[n % 3])
 time.sleep(0.01)
 between = now_ms()

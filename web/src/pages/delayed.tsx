@@ -16,7 +16,7 @@ function Rows(props: { name: string; items: Delayed[]; cancel?: (m: Delayed) => 
     { title: t("Due"), cell: (m) => time(m.due) },
     { title: t("Message id"), cell: (m) => <span class="wrap">{m.id ?? "–"}</span> },
     { title: t("Key"), cell: (m) => <span class="wrap">{m.keys ?? "–"}</span> },
-    { title: t("Tag"), cell: (m) => m.tag ?? "–" },
+    { title: t("Tag"), cell: (m) => <span class="wrap">{m.tag ?? "–"}</span> },
     {
       title: t("State"),
       cell: (m) => (
