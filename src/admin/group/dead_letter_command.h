@@ -3,7 +3,7 @@
 #define CROCKET_ADMIN_GROUP_DEAD_LETTER_COMMAND_H
 
 #include "admin/admin_int.h"
-#include "client/message/dead_selection.h"
+#include "client/admin/dead_selection.h"
 
 /* Like rmq_dead_prepare, but fails for a group that has never had a dead letter. */
 int dead_letters_prepare(struct admin *a, struct dead_order *o, struct err *err);

@@ -3,8 +3,8 @@
  * change is made only within these. It works for a short time and returns the ranges that remain, with which the page calls again.
  */
 #include "base/minmax.h"
+#include "client/admin/dead_selection.h"
 #include "client/admin/group.h"
-#include "client/message/dead_selection.h"
 #include "os/clock.h"
 #include "serve/console/api/api.h"
 

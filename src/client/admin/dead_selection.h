@@ -5,8 +5,8 @@
  * Each letter is marked by its own offset, and after it was resent. So an order that is interrupted hides nothing, and can be
  * repeated. Memory, errors and threads as in client.h.
  */
-#ifndef CROCKET_CLIENT_MESSAGE_DEAD_SELECTION_H
-#define CROCKET_CLIENT_MESSAGE_DEAD_SELECTION_H
+#ifndef CROCKET_CLIENT_ADMIN_DEAD_SELECTION_H
+#define CROCKET_CLIENT_ADMIN_DEAD_SELECTION_H
 
 #include "base/json/json.h"
 #include "client/message/query.h"

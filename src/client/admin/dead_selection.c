@@ -1,4 +1,4 @@
-#include "client/message/dead_selection.h"
+#include "client/admin/dead_selection.h"
 
 #include "base/map.h"
 #include "base/minmax.h"
