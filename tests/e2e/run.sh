@@ -75,6 +75,7 @@
 #   examples  the programs of examples/, as they are
 #   capture   the examples for change capture and the outbox, with a real PostgreSQL, while machines die
 #   clib_python  what stands on it: the package for Python, and librocketmq.so with RocketMQ's package
+#   celery    the real Celery, with the transport of that package
 #   wheel     the wheel of that package on other versions of Python, with -X dev
 #
 # Needs a JDK 11 or later, Maven and Go; downloads only through them. Everything it makes is under build/e2e.

@@ -22,6 +22,7 @@ QUICK = {
 
 PAGES_LEFT_OUT = {
     "docs/README.md": "the index",
+    "docs/celery.md": "needs packages of PyPI; e2e:celery runs its programs and commands",
     "docs/client-settings.md": "a table of settings",
     "docs/known-issues.md": "has no commands",
     "docs/glossary.md": "has no commands",
@@ -148,6 +149,10 @@ LEFT_OUT = {
     ("docs/aws.md", "ssh"): AWS,
     ("docs/c-client.md", "cc shop.c"): "e2e:clib_python, with an installed library",
     ("docs/c-client.md", "NAMESRV_ADDR=127.0.0.1:9876 ./shop"): "e2e:clib_python",
+    **{
+        ("docs/change-capture.md", start): "needs PostgreSQL; e2e:capture runs these programs"
+        for start in ("createdb ", "mvn ", "java ", "python ", "psql ", "sleep 2 && psql ")
+    },
     ("docs/clients.md", "go "): "downloads; e2e:examples builds and runs this program",
     ("docs/clients.md", "node "): "needs the client; e2e:examples runs this program",
     ("docs/clients.md", "npm "): "downloads; e2e:examples runs this program",
