@@ -29,7 +29,7 @@ from crocket.library import Error, fast, lib
 from crocket.logs import log
 from crocket.message import needed
 from crocket.sending import Batch, Send
-from crocket.worker import expect_at_once, may_handle_sigterm
+from crocket.worker import already_stopping, expect_at_once, may_handle_sigterm
 
 if TYPE_CHECKING:
     from collections.abc import AsyncIterator, Awaitable, Callable, Coroutine, Iterable, Sequence
@@ -497,17 +497,20 @@ class Worker(Consumer):
         if not may_handle_sigterm():
             await super().wait(timeout)
             return
-        loop, closing = asyncio.get_running_loop(), []
+        loop = asyncio.get_running_loop()
+        closing: list[asyncio.Task[None]] = []
 
         def stop() -> None:
-            loop.remove_signal_handler(signal.SIGTERM)  # a second one ends the process
-            closing.append(loop.create_task(self.close()))
+            if not closing:
+                closing.append(loop.create_task(self.close()))
 
         loop.add_signal_handler(signal.SIGTERM, stop)
         try:
             await super().wait(timeout)
         finally:
             loop.remove_signal_handler(signal.SIGTERM)
+            if closing:
+                signal.signal(signal.SIGTERM, already_stopping)
         await asyncio.gather(*closing)
 
     def release(self, message: Message) -> None:

@@ -35,9 +35,14 @@ def expect_at_once(at_once: int) -> None:
         raise ValueError(f"at_once must be at least 1, not {at_once}")
 
 
+def already_stopping(*_: object) -> None:
+    """Handle a further SIGTERM. Supervisors often send two, to the process and to its group."""
+
+
 def may_handle_sigterm() -> bool:
     """Tell whether this thread can handle SIGTERM, and the program does not do so itself."""
-    return threading.current_thread() is threading.main_thread() and signal.getsignal(signal.SIGTERM) == signal.SIG_DFL
+    is_free = signal.getsignal(signal.SIGTERM) in (signal.SIG_DFL, already_stopping)
+    return is_free and threading.current_thread() is threading.main_thread()
 
 
 class Worker(Consumer):
@@ -77,7 +82,7 @@ class Worker(Consumer):
             return
 
         def stop(*_: object) -> None:
-            signal.signal(signal.SIGTERM, signal.SIG_DFL)  # a second one ends the process
+            signal.signal(signal.SIGTERM, already_stopping)
             self.close()
 
         signal.signal(signal.SIGTERM, stop)

@@ -141,6 +141,8 @@ def stops(role="stops_child"):
     others = []
     with crocket.Worker(NAME, NAME, at_once=4) as worker:
         worker.consume(lambda message: others.append((message.body, message.reconsume_times)))
+        until(lambda: others, "another worker runs")
+        child.terminate()  # as a supervisor that also signals the process group
         assert (child.stdout.read(), child.wait()) == ("done\n", 0)
         until(lambda: len(others) >= 3, "another worker gets the rest")
     assert sorted(others) == [(b"%d" % i, 0) for i in range(4) if b"%d" % i != first], others
