@@ -37,6 +37,7 @@ static struct member {
 
 static struct member *member_at[CONNECTIONS], *driven;
 static bool polls, stalls;
+static int64_t silent_until_ms; /* requests for locks get no response */
 static int frozen_key, most_at_once, repeats;
 
 /* ---- the brokers ---- */
@@ -82,6 +83,8 @@ static void serve_pull(int fd, const struct rem_command *r, struct queue *q)
 static void serve_lock(int fd, const struct rem_command *r, struct queue *q, struct member *m)
 {
     char body[200] = "{\"lockOKMQSet\":[]}";
+    if (clock_mono_ms() < silent_until_ms)
+        return;
     if (q->owner == NULL || q->owner == m || clock_mono_ms() - q->locked_ms >= LOCK_MS) {
         q->owner = m;
         q->locked_ms = clock_mono_ms();
@@ -198,8 +201,10 @@ static enum crocket_result begin_step(void *member, crocket_message *message)
     assert_true(offset - first_open <= SPAN + PULL);
     key->is_running = true;
     m->running[m->running_count++] = crocket_message_keep(message);
-    if (stalls) /* once, while the first messages of other keys wait for this thread */
+    if (stalls) { /* once, while the first messages of other keys wait for this thread */
         now_ns += INT64_C(1000000) * (LOCK_MS * 2 / 3);
+        silent_until_ms = clock_mono_ms() + 5000;
+    }
     stalls = false;
     most_at_once = m->running_count > most_at_once ? m->running_count : most_at_once;
     return CROCKET_CONSUME_PENDING;
