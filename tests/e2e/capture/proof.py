@@ -24,7 +24,7 @@ CHANGES, EVENTS, GROUP = "shop_public_customers", "order-events", "customers-cop
 ROWS, WRITERS = 40, 3
 BEGAN = time.monotonic()
 
-# Each change of a table, in the order of the row's locks.
+# Each change of a table, in the order of the row's locks. The sequence also counts the changes that the consumer ignores.
 HISTORY = """
     CREATE TABLE history (number serial, source text, id bigint, name text);
     CREATE FUNCTION remember() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN
@@ -34,6 +34,8 @@ HISTORY = """
     CREATE TRIGGER remember AFTER INSERT OR UPDATE OR DELETE ON customers FOR EACH ROW EXECUTE FUNCTION remember();
     CREATE TRIGGER remember AFTER INSERT OR UPDATE OR DELETE ON customers_copy FOR EACH ROW EXECUTE FUNCTION remember();
     CREATE TABLE published (number serial, id bigint, key text);
+    CREATE SEQUENCE deliveries;
+    ALTER TABLE customers_applied ADD delivery bigint DEFAULT nextval('deliveries');
 """
 
 
@@ -188,13 +190,12 @@ def check_events():
 
 
 def check_replay():
-    assert servers.pop("follow").end() == 0
     before = applied()
+    goal = value("SELECT last_value FROM deliveries") + before
     crocket(f"reset group {GROUP} --topic {CHANGES} --to start")
-    assert lag() >= before, lag()
-    start_python("follow", "follow.py")
-    wait(lambda: lag() == 0, "the consumer has read everything again")
+    wait(lambda: value("SELECT last_value FROM deliveries") >= goal and lag() == 0, "the consumer has read everything again")
     assert applied() == before
+    assert servers.pop("follow").end() == 0
 
 
 def lag():
@@ -224,6 +225,8 @@ db.execute("UPDATE customers SET name = 'keeps its large notes' WHERE id = -1")
 rows_that_fail()
 late_commits()
 await_in_step("at the start")
+start_python("standby", "relay.py")
+wait(lambda: value("SELECT count(*) FROM pg_locks WHERE NOT granted AND classid = 'outbox'::regclass"), "a second relay waits")
 
 with writing():
     goal = applied() + 100
@@ -244,7 +247,6 @@ kill("capture", "relay")
 for number in (1, 2, 3):
     start_machine(number, slowMasterStepsAside=False)
 start_capture()
-start_python("relay", "relay.py")
 await_in_step("after the death of all machines and senders")
 
 check_events()
