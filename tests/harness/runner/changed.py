@@ -28,7 +28,6 @@ OWNERS = {
     "examples/debezium/*": "capture",
     "examples/outbox/*": "capture",
     "examples/keda/*": "keda",
-    "src/broker/metrics/*lag*": "keda",
     "tests/e2e/spring/*": "examples",
     "python/*": "clib_python",
     "python/crocket/celery/*": "celery",
