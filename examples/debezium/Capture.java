@@ -34,7 +34,7 @@ void sendBatch(List<ChangeEvent<String, String>> batch, RecordCommitter<ChangeEv
         throws InterruptedException {
     var rows = batch.stream().collect(Collectors.groupingBy(ChangeEvent::key)).values();
     for (Future<Void> row : senders.invokeAll(rows.stream().map(this::sender).toList())) {
-        row.resultNow(); // throws if the sender has failed
+        if (row.state() != Future.State.SUCCESS) throw new IllegalStateException("a sender has failed", row.exceptionNow());
     }
     for (var change : batch) committer.markProcessed(change);
     committer.markBatchFinished();
@@ -58,8 +58,8 @@ boolean isStored(ChangeEvent<String, String> change) throws InterruptedException
         SendStatus status = producer.send(message, new SelectMessageQueueByHash(), change.key()).getSendStatus();
         if (status == SendStatus.SEND_OK) return true;
         failure = status.name();
-    } catch (MQClientException | MQBrokerException | RemotingException error) {
-        failure = error.toString();
+    } catch (MQClientException | MQBrokerException | RemotingException | RuntimeException error) {
+        failure = error.toString(); // a name server's time-out comes as an IllegalStateException
     }
     System.err.println("row " + change.key() + " will be sent again: " + failure);
     return false;
