@@ -400,6 +400,10 @@ static void failed(struct held_message *h)
         free(h->reason);
         h->reason = reason;
     }
+    if (h->q->pop && (h->reason == NULL || *h->reason == '\0')) { /* a retry without a reason is taken for a crash */
+        free(h->reason);
+        h->reason = strdup("the consumer reported a failure");
+    }
     count_one(&k->counts.failed);
     if (k->in_order || (k->way == BY_POLL && !k->retries && !h->q->pop)) {
         suspend(h, level, after_ms);

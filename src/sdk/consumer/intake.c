@@ -114,6 +114,12 @@ void intake_release(struct process_queue *q)
 
 /* ---- messages that run alone ---- */
 
+/* An application that polls without a limit may report no result until it has a full batch, so nothing can wait for it. */
+static bool can_run_alone(const crocket_consumer *k)
+{
+    return places(k) != UNLIMITED;
+}
+
 static void choose_alone(struct intake *in)
 {
     in->alone = NULL;
@@ -201,7 +207,7 @@ void intake_add(struct held_message *h)
         return;
     }
     intake_move(h->lease, LEASE_WAITING);
-    if (is_retry && must_run_alone(h)) {
+    if (is_retry && can_run_alone(h->q->k) && must_run_alone(h)) {
         h->lease->runs_alone = true;
         in->suspects++;
         if (in->alone == NULL)

@@ -463,6 +463,34 @@ static void reported_failures_do_not_run_alone(void **state)
     assert_int_equal(held_count, 4);
 }
 
+static void a_failure_without_a_reason_is_no_crash(void **state)
+{
+    prepare("3600000", 4);
+    add_tasks(0, 4);
+    for (int i = 0; i < 4; i++)
+        broker.tasks[i].retries = 1;
+    consume();
+    for (int i = 0; i < 4; i++) {
+        assert_true(crocket_message_set_number(held[0], CROCKET_RETRY_AFTER_MS, 1000));
+        finish(CROCKET_RECONSUME_LATER);
+    }
+    pass_ms(3 * SECOND_MS);
+    assert_int_equal(held_count, 4);
+}
+
+static void polls_without_a_limit_fill_their_batch_after_crashes(void **state)
+{
+    prepare("0", 0);
+    add_tasks(0, 10);
+    broker.tasks[3].retries = 2;
+    broker.tasks[6].retries = 3;
+    for (int i = 0; i < 5; i++, pass_ms(SECOND_MS))
+        held_count += (int)crocket_take_many(k, held + held_count, 1 + (size_t)i, 0, NULL);
+    assert_int_equal(held_count, 10);
+    for (int i = 0; i < broker.count; i++)
+        assert_string_equal(broker.tasks[i].noted, "");
+}
+
 /* The first consumer hangs instead of dying: its messages come back all the same. */
 static void only_what_ran_alone_dies_without_a_result(void **state)
 {
@@ -510,6 +538,8 @@ int main(void)
         T(a_handler_chooses_its_delay),
         T(a_last_attempt_runs_alone),
         T(reported_failures_do_not_run_alone),
+        T(a_failure_without_a_reason_is_no_crash),
+        T(polls_without_a_limit_fill_their_batch_after_crashes),
         cmocka_unit_test(only_what_ran_alone_dies_without_a_result),
         cmocka_unit_test(a_stop_costs_no_attempt),
     };
