@@ -206,7 +206,7 @@ static void ended(struct net_loop *l, struct net_timer *t)
     crocket_consumer *k = LIST_ENTRY(t, crocket_consumer, last);
     net_timer_cancel(l, &k->goodbye);
     net_timer_cancel(l, &k->look);
-    net_timer_cancel(l, &k->intake.go_on);
+    intake_end(k);
     leave_group(l, &k->goodbye);
     for (struct list *n; (n = list_pop(&k->topics));)
         subscription_free(LIST_ENTRY(n, struct consumer_subscription, node));

@@ -14,6 +14,7 @@
  *   poll.c       consuming without a handler
  *   pop.c        consuming by pop, where the broker distributes messages instead of queues
  *   intake.c     how many popped messages a member holds, and when each one may begin
+ *   alone.c      which consumer of the process may run a message alone
  *   lease.c      keeping popped messages hidden
  *   pop_acks.c   acknowledging many popped messages in one request
  *   assign.c     queues and offsets that the application chooses

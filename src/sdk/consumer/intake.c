@@ -1,11 +1,13 @@
 /*
  * A crash costs each message that the process holds an attempt, so the count alone does not show which one is to blame.
- * A message that is about to run out of attempts that way therefore runs alone, and the broker notes that first. Only a
- * message that comes back with this note becomes a dead letter without a result. RocketMQ's brokers keep no such note.
+ * A message that is about to run out of attempts that way therefore runs alone in its process, and the broker notes
+ * that first. Only a message that comes back with this note becomes a dead letter without a result. RocketMQ's brokers
+ * keep no such note.
  */
 #include "sdk/consumer/intake.h"
 
 #include "base/minmax.h"
+#include "sdk/consumer/alone.h"
 #include "sdk/consumer/consumer.h"
 
 #include <assert.h>
@@ -14,6 +16,7 @@ enum {
     SECOND_MS = 1000,
     UNLIMITED = INT32_MAX,
     BATCH = 32,
+    TURN_MS = 50, /* how often a member looks whether it still has to wait for the others of its process */
 };
 
 static void go_on_now(struct net_loop *l, struct net_timer *t)
@@ -26,6 +29,16 @@ void intake_init(struct intake *in)
     list_init(&in->waiting);
     list_init(&in->hungry);
     in->go_on.fn = go_on_now;
+    alone_init();
+}
+
+void intake_end(crocket_consumer *k)
+{
+    struct intake *in = &k->intake;
+    net_timer_cancel(consumer_loop(k), &in->go_on);
+    alone_count_running(-in->counted);
+    in->counted = 0;
+    alone_end_turn(in);
 }
 
 /* ---- how many ---- */
@@ -67,12 +80,27 @@ static int64_t places(const crocket_consumer *k)
     return (k->workers ? k->part.conf.consumeThreadMax : 1) + k->intake.leases[LEASE_PENDING];
 }
 
+/* An application that polls without a limit may report no result until it has a full batch, so nothing can wait for it. */
+static bool can_run_alone(const crocket_consumer *k)
+{
+    return places(k) != UNLIMITED;
+}
+
+/* Returns whether another consumer of the process runs a message alone, or waits to. */
+static bool stands_back(const crocket_consumer *k)
+{
+    const struct intake *turn = alone_turn();
+    return turn && turn != &k->intake && can_run_alone(k);
+}
+
 /* Returns how many more messages this member should hold; less than 0 if it holds too many. */
 static int64_t room(const crocket_consumer *k)
 {
     const struct intake *in = &k->intake;
     int64_t held = in->leases[LEASE_WAITING] + in_hand(in) + in->leases[LEASE_OVERDUE];
-    return (in->alone ? 1 : places(k) + pace(k)) - held;
+    if (in->alone)
+        return 1 - held;
+    return stands_back(k) ? -held : places(k) + pace(k) - held;
 }
 
 bool intake_has_surplus(const crocket_consumer *k)
@@ -114,14 +142,23 @@ void intake_release(struct process_queue *q)
 
 /* ---- messages that run alone ---- */
 
-/* An application that polls without a limit may report no result until it has a full batch, so nothing can wait for it. */
-static bool can_run_alone(const crocket_consumer *k)
+static void count_running(crocket_consumer *k)
 {
-    return places(k) != UNLIMITED;
+    struct intake *in = &k->intake;
+    int64_t running = can_run_alone(k) ? in_hand(in) : 0;
+    if (running != in->counted)
+        alone_count_running(running - in->counted);
+    in->counted = running;
+}
+
+static bool is_process_clear_for(const struct intake *in)
+{
+    return alone_turn() == in && in_hand(in) == 0 && !alone_is_any_running();
 }
 
 static void choose_alone(struct intake *in)
 {
+    alone_end_turn(in);
     in->alone = NULL;
     in->note = ALONE_UNNOTED;
     for (struct list *n = in->waiting.next; in->suspects && !in->alone && n != &in->waiting; n = n->next)
@@ -141,7 +178,7 @@ static bool must_run_alone(const struct held_message *h)
 bool intake_awaits_others(const struct lease *l)
 {
     const struct intake *in = &l->q->k->intake;
-    return l == in->alone && l->stage == LEASE_WAITING && in_hand(in) > 0;
+    return l == in->alone && l->stage == LEASE_WAITING && !is_process_clear_for(in);
 }
 
 void intake_noted(const struct lease *l)
@@ -166,6 +203,7 @@ void intake_move(struct lease *l, enum lease_stage to)
         in->leases[to]++;
     in->has_pending |= to == LEASE_PENDING;
     l->stage = to;
+    count_running(l->q->k);
     list_del(&l->node);
     if (to == LEASE_WAITING)
         list_add_tail(&in->waiting, &l->node);
@@ -190,7 +228,9 @@ bool intake_may_begin(const struct lease *l)
     const struct intake *in = &l->q->k->intake;
     if (l->stage != LEASE_WAITING)
         return false;
-    return in->alone ? l == in->alone && in->note == ALONE_NOTED : has_free_place(l->q->k);
+    if (in->alone)
+        return l == in->alone && in->note == ALONE_NOTED;
+    return !stands_back(l->q->k) && has_free_place(l->q->k);
 }
 
 void intake_add(struct held_message *h)
@@ -235,13 +275,25 @@ static struct lease *next_to_begin(const struct intake *in)
     return intake_may_begin(l) ? l : NULL;
 }
 
+/* The other consumers may run on other event loops, and do not wake this one. */
+static void take_turns(crocket_consumer *k)
+{
+    struct intake *in = &k->intake;
+    bool wants_turn = in->alone && in->note == ALONE_UNNOTED;
+    if (wants_turn)
+        alone_take_turn(in);
+    if (wants_turn && is_process_clear_for(in) && !in->alone->is_asking) {
+        in->note = ALONE_NOTING;
+        lease_note_alone(in->alone);
+    } else if ((wants_turn || (in->queues && stands_back(k))) && !k->ending) {
+        net_timer_set(consumer_loop(k), &in->go_on, TURN_MS);
+    }
+}
+
 void intake_go_on(crocket_consumer *k)
 {
     struct intake *in = &k->intake;
-    if (in->alone && in->note == ALONE_UNNOTED && in_hand(in) == 0 && !in->alone->is_asking) {
-        in->note = ALONE_NOTING;
-        lease_note_alone(in->alone);
-    }
+    take_turns(k);
     for (struct lease *l; k->way == BY_HANDLER && (l = next_to_begin(in));) {
         intake_move(l, LEASE_HANDLING);
         handle(l->h);
@@ -266,6 +318,7 @@ static void set_at_once(struct core *c, void *arg)
 {
     const struct limiting *a = arg;
     a->k->intake.at_once = a->at_once < UNLIMITED ? (int64_t)a->at_once : UNLIMITED;
+    count_running(a->k);
     intake_go_on(a->k);
 }
 

@@ -27,10 +27,12 @@ struct intake {
     struct lease *alone; /* the message that runs alone, or waits to; NULL: none */
     enum { ALONE_UNNOTED, ALONE_NOTING, ALONE_NOTED } note;
     int64_t suspects; /* leases that have to run alone */
+    int64_t counted;  /* this member's part of alone_count_running */
     struct net_timer go_on;
 };
 
 void intake_init(struct intake *in);
+void intake_end(crocket_consumer *k);
 
 /* ---- messages ---- */
 
@@ -40,7 +42,7 @@ void intake_move(struct lease *l, enum lease_stage to);
 bool intake_may_begin(const struct lease *l);
 /* Notes that the application has reported a result. */
 void intake_finish(struct held_message *h);
-/* Returns whether the message is the next to run alone, and others have yet to end. */
+/* Returns whether the message is the next to run alone, and others of the process have yet to end. */
 bool intake_awaits_others(const struct lease *l);
 void intake_noted(const struct lease *l);
 bool intake_has_surplus(const crocket_consumer *k);

@@ -453,6 +453,62 @@ static void a_last_attempt_runs_alone(void **state)
     assert_int_equal(held_count, 4);
 }
 
+static int count_noted(void)
+{
+    int n = 0;
+    for (int i = 0; i < broker.count; i++)
+        n += broker.tasks[i].state == HIDDEN && *broker.tasks[i].noted;
+    return n;
+}
+
+static crocket_consumer *owners[TASKS_MAX];
+
+static enum crocket_result keep_for(void *consumer, crocket_message *m)
+{
+    owners[crocket_message_offset(m)] = consumer;
+    return keep(NULL, m);
+}
+
+static void finish_at_owner(void)
+{
+    crocket_consumer *first = k;
+    assert_true(held_count > 0);
+    k = owners[crocket_message_offset(held[0])];
+    finish(CROCKET_CONSUME_SUCCESS);
+    k = first;
+}
+
+static void alone_holds_for_all_consumers_of_a_process(void **state)
+{
+    prepare("3600000", 1);
+    add_tasks(0, 1);
+    assert_true(crocket_consume(k, keep_for, k, NULL));
+    pass_ms(SECOND_MS);
+    crocket_consumer *others[2];
+    for (int i = 0; i < 2; i++) { /* each gets a last attempt, while the first consumer is busy */
+        add_tasks(0, 1);
+        broker.tasks[1 + i].retries = 2;
+        others[i] = crocket_consumer_new(client, i ? "h" : "i", NULL);
+        assert_true(crocket_subscribe(others[i], "T2", "*", NULL));
+        crocket_set_at_once(others[i], 1);
+        assert_true(crocket_consume(others[i], keep_for, others[i], NULL));
+        pass_ms(2 * SECOND_MS);
+    }
+    add_tasks(0, 5);
+    for (int turn = 0; turn < 3; turn++) {
+        pass_ms(60 * SECOND_MS);
+        assert_int_equal(held_count, 1);
+        assert_int_equal(crocket_message_offset(held[0]), turn);
+        assert_int_equal(crocket_message_reconsume_times(held[0]), turn ? 2 : 0);
+        assert_int_equal(count_noted(), turn > 0);
+        finish_at_owner();
+    }
+    pass_ms(200);
+    assert_int_equal(held_count, 3);
+    crocket_consumer_free(others[0]);
+    crocket_consumer_free(others[1]);
+}
+
 static void reported_failures_do_not_run_alone(void **state)
 {
     prepare("3600000", 4);
@@ -537,6 +593,7 @@ int main(void)
         cmocka_unit_test(a_failover_repeats_no_task),
         T(a_handler_chooses_its_delay),
         T(a_last_attempt_runs_alone),
+        T(alone_holds_for_all_consumers_of_a_process),
         T(reported_failures_do_not_run_alone),
         T(a_failure_without_a_reason_is_no_crash),
         T(polls_without_a_limit_fill_their_batch_after_crashes),
