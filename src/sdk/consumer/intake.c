@@ -80,10 +80,12 @@ static int64_t places(const crocket_consumer *k)
     return (k->workers ? k->part.conf.consumeThreadMax : 1) + k->intake.leases[LEASE_PENDING];
 }
 
-/* An application that polls without a limit may report no result until it has a full batch, so nothing can wait for it. */
+/* An application that keeps messages without a limit may report no result until it has a full batch, so nothing can wait
+ * for it. */
 static bool can_run_alone(const crocket_consumer *k)
 {
-    return places(k) != UNLIMITED;
+    bool keeps_messages = k->way != BY_HANDLER || k->part.conf.explicitAck || k->intake.has_pending;
+    return k->intake.at_once || !keeps_messages;
 }
 
 /* Returns whether another consumer of the process runs a message alone, or waits to. */
@@ -156,11 +158,16 @@ static bool is_process_clear_for(const struct intake *in)
     return alone_turn() == in && in_hand(in) == 0 && !alone_is_any_running();
 }
 
-static void choose_alone(struct intake *in)
+static void end_alone(struct intake *in)
 {
     alone_end_turn(in);
     in->alone = NULL;
     in->note = ALONE_UNNOTED;
+}
+
+static void choose_alone(struct intake *in)
+{
+    end_alone(in);
     for (struct list *n = in->waiting.next; in->suspects && !in->alone && n != &in->waiting; n = n->next)
         if (LIST_ENTRY(n, struct lease, node)->runs_alone)
             in->alone = LIST_ENTRY(n, struct lease, node);
@@ -207,7 +214,9 @@ void intake_move(struct lease *l, enum lease_stage to)
     list_del(&l->node);
     if (to == LEASE_WAITING)
         list_add_tail(&in->waiting, &l->node);
-    if (l->runs_alone && to >= LEASE_OVERDUE) {
+    if (in->alone && !can_run_alone(l->q->k)) /* a handler has kept a message for the first time */
+        end_alone(in);
+    if (l->runs_alone && (to >= LEASE_OVERDUE || !can_run_alone(l->q->k))) {
         l->runs_alone = false;
         in->suspects--;
         if (l == in->alone)

@@ -547,6 +547,16 @@ static void polls_without_a_limit_fill_their_batch_after_crashes(void **state)
         assert_string_equal(broker.tasks[i].noted, "");
 }
 
+static void handlers_without_a_limit_fill_their_batch_after_crashes(void **state)
+{
+    prepare("0", 0);
+    add_tasks(0, 10);
+    broker.tasks[3].retries = 2;
+    broker.tasks[6].retries = 3;
+    consume();
+    assert_int_equal(held_count, 10);
+}
+
 /* The first consumer hangs instead of dying: its messages come back all the same. */
 static void only_what_ran_alone_dies_without_a_result(void **state)
 {
@@ -597,6 +607,7 @@ int main(void)
         T(reported_failures_do_not_run_alone),
         T(a_failure_without_a_reason_is_no_crash),
         T(polls_without_a_limit_fill_their_batch_after_crashes),
+        T(handlers_without_a_limit_fill_their_batch_after_crashes),
         cmocka_unit_test(only_what_ran_alone_dies_without_a_result),
         cmocka_unit_test(a_stop_costs_no_attempt),
     };
