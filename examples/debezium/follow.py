@@ -10,8 +10,13 @@ from crocket import Consumer, Message
 
 # Affects no row if a later change has been applied. A deleted row keeps its entry, so that a duplicate cannot bring it back.
 ADVANCE = """
-    INSERT INTO customers_applied AS applied VALUES (%(id)s, %(keep)s)
-    ON CONFLICT (id) DO UPDATE SET lsn = greatest(applied.lsn, excluded.lsn) WHERE applied.lsn < %(lsn)s
+    INSERT INTO customers_applied AS applied (id, lsn) VALUES (%(id)s, %(lsn)s)
+    ON CONFLICT (id) DO UPDATE SET lsn = %(lsn)s WHERE applied.lsn < %(lsn)s
+"""
+# A transaction that was open during a snapshot has later changes with lower positions, so a snapshot has its own column.
+ADVANCE_SNAPSHOT = """
+    INSERT INTO customers_applied AS applied (id, snapshot) VALUES (%(id)s, %(lsn)s)
+    ON CONFLICT (id) DO UPDATE SET snapshot = %(lsn)s WHERE greatest(applied.lsn, applied.snapshot) < %(lsn)s
 """
 SAVE = """
     INSERT INTO customers_copy VALUES (%(id)s, %(name)s, %(notes)s)
@@ -23,10 +28,9 @@ DELETE = "DELETE FROM customers_copy WHERE id = %(id)s"
 def apply(message: Message) -> None:
     change = json.loads(message.body)
     row, lsn = change["after"] or change["before"], change["source"]["lsn"]
-    # A transaction that was open during the snapshot ("r") has changes with lower positions than the snapshot.
-    keep = 0 if change["op"] == "r" else lsn
+    advance = ADVANCE_SNAPSHOT if change["op"] == "r" else ADVANCE
     with pool.connection() as db:  # one transaction
-        if db.execute(ADVANCE, {"id": row["id"], "lsn": lsn, "keep": keep}).rowcount:
+        if db.execute(advance, {"id": row["id"], "lsn": lsn}).rowcount:
             db.execute(DELETE if change["op"] == "d" else SAVE, row)
 
 

@@ -150,6 +150,8 @@ def snapshot_beside_an_open_transaction():
     second.execute("COMMIT")
     wait(lambda: applied() == ROWS + 1, "the snapshot is in the copy")
     third.execute("COMMIT")
+    wait(lambda: applied() == ROWS + 2, "the change that is older than the snapshot is in the copy")
+    check_replay()
 
 
 def late_commits():
@@ -195,7 +197,6 @@ def check_replay():
     crocket(f"reset group {GROUP} --topic {CHANGES} --to start")
     wait(lambda: value("SELECT last_value FROM deliveries") >= goal and lag() == 0, "the consumer has read everything again")
     assert applied() == before
-    assert servers.pop("follow").end() == 0
 
 
 def lag():
@@ -251,4 +252,5 @@ await_in_step("after the death of all machines and senders")
 
 check_events()
 check_replay()
+assert servers.pop("follow").end() == 0
 print(f"{applied()} changes and {value('SELECT count(*) FROM published')} events")
