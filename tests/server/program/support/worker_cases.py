@@ -11,6 +11,7 @@ import time
 from collections import Counter
 from contextlib import suppress
 from pathlib import Path
+from unittest import mock
 
 import crocket
 from crocket import aio
@@ -217,6 +218,19 @@ def polls():
                 worker.ack(message)
                 rest.append((message.body, message.reconsume_times))
     assert sorted(rest) == [(b"%d" % i, int(b"%d" % i == retried.body)) for i in range(5) if b"%d" % i != acknowledged.body], rest
+
+
+def threads():
+    """Another thread polls when a task has run for an hour, by the client's clock."""
+    send(["x"])
+    with crocket.Worker(NAME, NAME, at_once=2) as worker:
+        found = []
+        until(lambda: found.extend(worker.poll()) or found, "the task comes")
+        with mock.patch("crocket.delivery.time", monotonic=lambda: time.monotonic() + 3600):
+            other = threading.Thread(target=worker.poll)
+            other.start()
+            other.join()
+        worker.give_up(found[0])  # raises an error if the task has a result already
 
 
 def keys():
