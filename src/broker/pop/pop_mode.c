@@ -17,6 +17,7 @@ void pop_note_run(const struct pop_op *p)
     if (last && now - last < POP_NOTE_MS)
         return;
     atomic_store(&g->popped_ms, now);
+    atomic_store(&g->recent_pops, 0);
     retry_watch_note(consumer_retry_watch(p->bl->broker->consumers), g->group, REQUEST_MODE_POP);
 }
 

@@ -58,6 +58,8 @@ struct pop_group {
     /* only for a normal topic: monotonic time of the last pop, to within POP_NOTE_MS; 0: there was none */
     _Atomic int64_t popped_ms;
     atomic_bool pops_in_order;
+    /* Pops that have taken messages since popped_ms, and successive ones that took only retries. Both stop at a limit. */
+    atomic_int recent_pops, retry_pops;
     /* hash of the last filter that was noted (client/member_filters.h), and in the low half the second until which it counts */
     _Atomic uint64_t noted_filter;
     pthread_mutex_t lock;

@@ -160,6 +160,52 @@ static void test_comes_back(void **state)
     assert_int_equal(pop("T", "G", "2", "300", "200"), RESP_POLLING_TIMEOUT);
 }
 
+static int setup_defaults(void **state)
+{
+    start_broker((const char *const[]){NULL});
+    return 0;
+}
+
+static int setup_retries_last(void **state)
+{
+    start_broker((const char *const[]){"popFromRetryProbability", "0", NULL});
+    return 0;
+}
+
+/* Pops one message a second from a backlog of new messages (n) and retries (r), and compares their order. */
+static void expect_turns(const char *expected)
+{
+    enum { RETRIES = 10 };
+    struct msg_view v;
+    char got[32] = "";
+    prepare("T", RETRIES);
+    assert_int_equal(pop("T", "G", "32", "300", "0"), RESP_SUCCESS);
+    clock_forward(300);
+    for (int i = 0; peek("T", "-1", "32") != RESP_SUCCESS || messages(c, &v) < RETRIES; i++) {
+        assert_true(i < 3000);
+        usleep(10000);
+    }
+    for (int i = 0; i < 20; i++)
+        send_message(c, "T", "0", "", "body");
+    for (size_t i = 0; expected[i]; i++) {
+        clock_forward(1000);
+        assert_int_equal(pop("T", "G", "1", "600000", "10000"), RESP_SUCCESS);
+        assert_int_equal(messages(c, &v), 1);
+        got[i] = v.m.reconsume_times ? 'r' : 'n';
+    }
+    assert_string_equal(got, expected);
+}
+
+static void test_rare_pops_take_retries_first_but_not_always(void **state)
+{
+    expect_turns("rrrrnrrrrnrrnn");
+}
+
+static void test_a_chosen_probability_holds_for_rare_pops(void **state)
+{
+    expect_turns("nnnnnnnnnn");
+}
+
 static void test_restart(void **state)
 {
     struct msg_view v;
@@ -435,6 +481,8 @@ int main(void)
         TEST(test_given_once),
         TEST(test_peeking_takes_nothing),
         TEST(test_comes_back),
+        cmocka_unit_test_setup_teardown(test_rare_pops_take_retries_first_but_not_always, setup_defaults, teardown),
+        cmocka_unit_test_setup_teardown(test_a_chosen_probability_holds_for_rare_pops, setup_retries_last, teardown),
         TEST(test_restart),
         TEST(test_offsets_come_from_the_log),
         TEST(test_offsets_of_a_former_master),
