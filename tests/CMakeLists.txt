@@ -19,7 +19,8 @@ find_library(CMOCKA cmocka REQUIRED)
 set(OWN_PROGRAM broker_test_clock broker_test_moved_queues broker_test_no_memory broker_test_static_topic cli_test_output_texts cli_test_store_import sdk_test_librocketmq
                 sdk_test_even_load sdk_test_order sdk_test_what_if serve_test_grpc_face serve_test_ha_replica serve_test_no_memory serve_test_proxy_metadata
                 serve_test_renewal service_test_lite service_test_old_store service_test_positions store_test_store
-                base_test_pages sdk_test_packs_under_faults sdk_test_pops_in_flight store_test_read_faults sdk_test_key_order sdk_test_slow_tasks)
+                base_test_pages sdk_test_packs_under_faults sdk_test_pops_in_flight store_test_read_faults sdk_test_key_order sdk_test_slow_tasks
+                sdk_test_slow_pops)
 
 # unit_program(TARGET MODULE ARGUMENT...): the arguments are those of add_executable.
 function(unit_program TARGET MODULE)
@@ -73,7 +74,8 @@ target_link_options(serve_test_no_memory PRIVATE
                     -Wl,--wrap=malloc,--wrap=calloc,--wrap=realloc,--wrap=arena_alloc,--wrap=arena_calloc,--wrap=arena_strz,--wrap=arena_str,--wrap=arena_printf)
 target_link_options(serve_test_renewal PRIVATE -Wl,--wrap=backend_client_gone,--wrap=backend_find_consumer)
 target_link_options(broker_test_static_topic PRIVATE -Wl,--wrap=refuse)
-foreach(TARGET sdk_test_even_load sdk_test_order sdk_test_packs_under_faults sdk_test_pops_in_flight sdk_test_key_order sdk_test_slow_tasks)
+foreach(TARGET sdk_test_even_load sdk_test_order sdk_test_packs_under_faults sdk_test_pops_in_flight sdk_test_key_order sdk_test_slow_tasks
+                sdk_test_slow_pops)
   target_link_options(${TARGET} PRIVATE -Wl,--wrap=connect,--wrap=epoll_wait,--wrap=thread_sleep_ms,--wrap=host_random)
 endforeach()
 target_sources(store_test_read_faults PRIVATE unit/moving_clock.c)

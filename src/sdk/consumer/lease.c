@@ -35,8 +35,10 @@ bool lease_begin(struct held_message *h)
     struct lease *l = block_new(sizeof *l + handle.len + 1);
     if (l == NULL)
         return false;
-    *l = (struct lease){.q = h->q, .h = h, .stage = LEASE_DONE, .since_ms = h->come_ms};
-    l->until_ms = h->come_ms + h->q->k->part.conf.popInvisibleTime;
+    *l = (struct lease){.q = h->q, .h = h, .stage = LEASE_DONE, .since_ms = h->q->hidden_ms};
+    if (l->since_ms == 0)
+        l->since_ms = h->come_ms;
+    l->until_ms = l->since_ms + h->q->k->part.conf.popInvisibleTime;
     list_init(&l->node);
     str_put(&(char *){l->handle}, handle);
     l->handle[handle.len] = '\0';

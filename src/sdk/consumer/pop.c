@@ -13,6 +13,7 @@
 #include "sdk/consumer/consumer.h"
 
 #include "base/log.h"
+#include "base/minmax.h"
 #include "message/delay_level.h"
 #include "message/pop_handle.h"
 #include "os/clock.h"
@@ -23,9 +24,11 @@ enum {
     WAIT_MS = 15000, /* time for which a pop may wait at the broker */
     ANSWER_MS = 25000,
     BATCH_MAX = 32,
-    POPS_MAX = 16,      /* open for one queue */
-    RESERVED_MS = 1000, /* a broker that does not respond keeps room from the others for so long */
-    WAITED_MS = 50,     /* a notification that took so long has waited for a message, and does not spin */
+    POPS_MAX = 16,       /* open for one queue */
+    RESERVED_MS = 1000,  /* a broker that does not respond keeps room from the others for so long */
+    WAITED_MS = 50,      /* a notification that took so long has waited for a message, and does not spin */
+    TRANSFER_MS = 3000,  /* a response should take no longer, since renewals wait behind it */
+    SMALL_BYTES = 16384, /* the time of such a response says nothing about the link */
 };
 
 /* ---- requests about a popped message ---- */
@@ -193,6 +196,25 @@ static void take_response(struct process_queue *q, const struct rem_command *ans
     q->is_drained = str_eqz(rem_ext(answer, "restNum"), "0");
 }
 
+static void measure_link(struct process_queue *q, struct str body)
+{
+    int64_t messages = 0;
+    struct msg_view v;
+    for (struct str rest = body; rest.len && msg_decode((const uint8_t *)rest.ptr, rest.len, &v) == MSG_OK; messages++)
+        rest = str_skip(rest, v.size);
+    int64_t took_ms = max_i64(clock_mono_ms() - q->pulled_ms, 1);
+    int64_t room = body.len <= SMALL_BYTES ? BATCH_MAX : messages * TRANSFER_MS / took_ms;
+    q->link_room = (int32_t)max_i64(min_i64(room, BATCH_MAX), 1);
+}
+
+/* On a slow link, the time of many large messages would be over before they arrive. A worker begins with one. */
+static int32_t size_for_link(const struct process_queue *q)
+{
+    if (q->link_room)
+        return (int32_t)min_i64(pop_size(q), q->link_room);
+    return q->k->part.conf.popRenewLimit ? 1 : pop_size(q);
+}
+
 static bool is_result(const struct rem_command *answer)
 {
     return answer && (answer->code == RESP_SUCCESS || answer->code == RESP_POLLING_TIMEOUT ||
@@ -206,6 +228,7 @@ static void popped(void *arg, const struct rem_command *answer, const char *why)
     intake_release(q);
     if (answer && answer->code == RESP_SUCCESS) {
         pull_answered(q, true);
+        measure_link(q, answer->body);
         take_response(q, answer);
     } else if (is_result(answer)) {
         pull_answered(q, false);
@@ -218,6 +241,7 @@ static void popped(void *arg, const struct rem_command *answer, const char *why)
         else
             pull_failed(q, why);
     }
+    q->hidden_ms = 0;
     intake_go_on(q->k);
     pull_next(q);
 }
@@ -335,16 +359,18 @@ static void ask_for_messages(struct process_queue *q)
     int32_t size = pop_size(q);
     bool has_plenty = intake_has_plenty(q->k, q->k->intake.queues * size);
     bool notifies = !has_plenty && q->is_drained && !q->lacks_notifications;
-    if (!has_plenty && !notifies && (size = intake_reserve(q, size)) == 0)
+    if (!has_plenty && !notifies && (size = intake_reserve(q, size_for_link(q))) == 0)
         return;
     q->pulling = true;
     q->pulled_ms = clock_mono_ms();
+    q->hidden_ms = 0;
     if (notifies) {
         send_notification(q);
     } else if (has_plenty || q->is_drained) {
         intake_release(q); /* an idle broker must not keep room from a busy one; a surplus is given back */
         send_pop(q, size, WAIT_MS, popped, popped_for_nobody);
     } else {
+        q->hidden_ms = q->pulled_ms;
         send_pop(q, size, 0, popped, popped_for_nobody);
     }
 }

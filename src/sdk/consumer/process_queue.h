@@ -86,6 +86,8 @@ struct process_queue {
     int pop_credit;           /* how many more pops the responses from a backlog allow */
     struct list hungry;       /* entry in intake.hungry */
     int32_t reserved;         /* room for what the open pop may bring */
+    int32_t link_room;        /* how many messages the link carries in a few seconds; 0: not known yet */
+    int64_t hidden_ms;        /* when the open pop has hidden its messages; 0: not known, because it may wait */
     bool is_drained;          /* the last pop has left no message at the broker */
     bool lacks_notifications; /* the server has refused one, as RocketMQ's proxy does */
 
