@@ -30,9 +30,9 @@ class Receiver:
         self.fd = self._worker.fileno()
         """Readable when receive() may find tasks."""
 
-    def receive(self) -> Iterator[tuple[Delivery, Envelope]]:
+    def receive(self, *, only_one: bool) -> Iterator[tuple[Delivery, Envelope]]:
         """Return the tasks that have arrived and are due, without waiting."""
-        deliveries = [Delivery(message) for message in self._worker.poll(self._at_once, 0)]
+        deliveries = [Delivery(message) for message in self._worker.poll(1 if only_one else self._at_once, 0)]
         self._unsettled.update(deliveries)  # close() releases them if the caller stops in the middle
         for delivery in deliveries:
             stored = delivery.message.body

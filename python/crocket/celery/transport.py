@@ -23,6 +23,8 @@ if TYPE_CHECKING:
     from collections.abc import Callable
 
 TRANSIENT = 1  # AMQP's delivery mode
+# A retry goes to its task's exchange, whose bindings a worker may not know. Celery copies this header to the retry.
+ROUTE_HEADER = "crocket_route"
 
 
 def _unsupported(what: str) -> NotImplementedError:
@@ -80,7 +82,8 @@ class Channel(virtual.Channel):
 
     def basic_publish(self, message: Envelope, exchange: str, routing_key: str, **_options: Any) -> None:
         """Return when each queue that the message is routed to has stored it."""
-        queues = self._lookup(exchange, routing_key)
+        *came_by, came_from = message["headers"].pop(ROUTE_HEADER, [None])
+        queues = [came_from] if came_by == [exchange, routing_key] else self._lookup(exchange, routing_key)
         if not any(queues):
             if _is_event(message):  # nobody can listen to them
                 return
@@ -111,14 +114,18 @@ class Channel(virtual.Channel):
         else:
             receiver.resume()
         self._consumed[consumer_tag] = receiver
-        transport.watch(receiver.fd, lambda: self._deliver(receiver, callback, no_ack))
+        transport.watch(receiver.fd, lambda: self._deliver(queue, callback, no_ack))
 
-    def _deliver(self, receiver: Receiver, callback: Callable[[Any], object], no_ack: bool) -> bool:
+    def _deliver(self, queue: str, callback: Callable[[Any], object], no_ack: bool) -> bool:
         """Return whether there was a task."""
-        has_delivered = False
-        for delivery, envelope in receiver.receive():
+        receiver, has_delivered = self._receivers[queue], False
+        # Without an event loop the callback waits for the pool, and Celery looks for a shutdown only after this call.
+        for delivery, envelope in receiver.receive(only_one=not self.connection.has_event_loop):
             tag = envelope["properties"]["delivery_tag"] = next(self._tags)
-            envelope["properties"]["delivery_info"]["redelivered"] = delivery.message.reconsume_times > 0
+            info = envelope["properties"]["delivery_info"]
+            info["redelivered"] = delivery.message.reconsume_times > 0
+            if info.get("exchange"):
+                envelope["headers"][ROUTE_HEADER] = [info["exchange"], info.get("routing_key"), queue]
             if no_ack:
                 receiver.ack(delivery)
             else:
@@ -206,6 +213,11 @@ class Transport(virtual.Transport):
         self.sender.close()
 
     # ---- waiting for tasks ----
+
+    @property
+    def has_event_loop(self) -> bool:
+        """Tell whether a worker's event loop waits for tasks, instead of drain_events()."""
+        return self._hub is not None
 
     def watch(self, fd: int, read: Callable[[], bool]) -> None:
         """Call a function whenever a descriptor is readable. It returns whether it has delivered a task."""

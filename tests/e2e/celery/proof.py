@@ -175,6 +175,8 @@ def exchanges():
     app.send("note", "routed", queue=feeds, routing_key="feed.new")
     worker = app.worker("routed", "-c 1 -Q feeds")
     assert await_steps("routed")[0]["queue"] == "feed.new"
+    app.send("flaky", "retried by its route", queue=feeds, routing_key="feed.flaky")
+    await_steps("retried by its route", 3)
     await_all_acknowledged("routed-feeds")
     worker.stop()
     assert not steps("purged")
@@ -258,6 +260,21 @@ def pool(name):
     assert len(steps(f"{name} ")) == 2 * at_once + 50 + 3
 
 
+def gevent_shutdown():
+    """The worker runs the task that waited for its pool, and one from the last round of Celery's loop. The others go back."""
+    app = Application(f"{URL}/green", **LATE)
+    for number in range(8):
+        app.send("hold", f"green {number}")
+    worker = app.worker("green", "-P gevent -c 1 --prefetch-multiplier 8")
+    await_steps("green ")
+    worker.terminate()
+    worker.will_log("Warm shutdown")
+    for number in range(8):
+        let_end(f"green {number}")
+    worker.ends_well()
+    assert len({step["name"] for step in steps("green ")}) <= 3
+
+
 def manual():
     """The programs and commands of the manual, as they stand there."""
     page = (HERE.parents[2] / "docs/celery.md").read_text()
@@ -310,7 +327,7 @@ match sys.argv[2]:
     case "short":
         side_by_side(names, several_queues, later_starts, killed_worker, warm_shutdown, dead_letters, refusals, forked_sender, users_and_tls)
     case "more":
-        side_by_side(manual, exchanges, outage, lambda: pool("solo"), lambda: pool("threads"), lambda: pool("gevent"))
+        side_by_side(manual, exchanges, outage, gevent_shutdown, lambda: pool("solo"), lambda: pool("threads"), lambda: pool("gevent"))
     case "failover":
         failover()
     case _:
