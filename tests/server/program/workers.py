@@ -13,7 +13,7 @@ from harness.peers import start_cluster
 from harness.servers import CROCKET, START_S, crocket, output, servers
 
 BUILD, TOP = Path(CROCKET).parent, Path(__file__).parents[3]
-BESIDE = "shares", "waits", "crashes", "raises", "stops", "stops_aio", "delays", "polls", "threads", "keys"
+BESIDE = "shares", "waits", "crashes", "neighbours", "raises", "stops", "stops_aio", "delays", "polls", "threads", "keys"
 INVISIBLE_S = 15  # of the case "failover"
 
 start_cluster(slowMasterStepsAside=False)

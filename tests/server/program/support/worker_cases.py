@@ -118,6 +118,38 @@ def crashes_child():
         worker.wait()
 
 
+def neighbours():
+    """A task kills a process whose other worker, with an event loop of its own, runs the same message for another group."""
+    send(["x"])
+    lines = []
+    for _ in range(2):
+        child = start_child("neighbours_child")
+        lines += child.stdout.read().split()
+        assert child.wait() == -signal.SIGKILL
+    with crocket.Worker("innocent", NAME, maxReconsumeTimes=1) as worker:
+        worker.consume(lambda _: lines.append("done"))
+        until(lambda: "done" in lines, "the neighbour succeeds")
+
+
+def neighbours_child():
+    together = threading.Barrier(2)
+
+    def poison(message):
+        together.wait() if message.reconsume_times == 0 else time.sleep(2)
+        os.kill(os.getpid(), signal.SIGKILL)
+
+    def innocent(message):
+        if message.reconsume_times == 0:
+            together.wait()
+        time.sleep(100 if message.reconsume_times == 0 else 4)
+        os.write(1, b"done\n")
+
+    with crocket.Worker(NAME, NAME, **SHORT) as first, crocket.Worker("innocent", NAME, maxReconsumeTimes=1, instanceName="other", **SHORT) as second:
+        first.consume(poison)
+        second.consume(innocent)
+        first.wait()
+
+
 def raises():
     """An exception that ends the loop counts as a crash, but sys.exit() does not."""
     send(["poison"])
