@@ -199,7 +199,7 @@ static int run_dry(struct admin *a, const struct admin_command *c, struct err *e
     a->dry_run = NULL;
     dry_run_end(&d);
     capture_end(&capture, &own);
-    const bool has_summary = c->operand && d.held && rc == 0;
+    const bool has_summary = (c->operand || d.has_summary) && d.held && rc == 0;
     if (d.ended)
         rc = 0;
     if (has_summary)

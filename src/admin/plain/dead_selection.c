@@ -14,7 +14,7 @@ enum { REASONS_SHOWN = 20 };
 static const struct arg_option options[] = {
     {NULL, "rate", "RATE", false, "resend no faster than this: 50/s, 20/min or 5/h"},
     {NULL, "again", NULL, false, "also those that have been resent or dropped before"},
-    {NULL, "id", "ID", false, "only the dead letter with this message id"},
+    {NULL, "id", "ID", false, "only those with this message id"},
     {NULL, "reason", "TEXT", false, "only those whose reason contains this text"},
     {NULL, "exact-reason", "TEXT", false, "only those with exactly this reason"},
     {NULL, "no-reason", NULL, false, "only those whose consumer gave no reason"},

@@ -17,6 +17,7 @@ enum {
     MARKS_MAX = 4096, /* in one request */
     RUNS_PER_MARK =
         100,          /* a request costs the broker time for each run that it has, so many runs make marks share one */
+    BY_ID_MAX = 32,   /* a broker returns no more letters for an id, so then there may be others */
     CATCH_UP_MS = 20, /* after a stall, the rate is exceeded by no more than the letters of this time */
 };
 
@@ -50,20 +51,6 @@ static int pass_failure(struct rmq_client *c, struct dead_order *o, struct err *
     return o->action == DEAD_COUNT && rmq_is_lost(err) ? note_missed(c, o, err->text, err) : -1;
 }
 
-static int find_named(struct rmq_client *c, struct dead_order *o, struct str topic, struct err *err)
-{
-    struct rmq_found *f = arena_calloc(&c->arena, sizeof *f);
-    o->ranges = arena_calloc(&c->arena, sizeof *o->ranges);
-    if (f == NULL || o->ranges == NULL)
-        return rmq_no_memory(err);
-    if (rmq_find_dead_letter(c, o->selection.group, o->selection.id, f, err))
-        return err->code == ERR_RESP(TOPIC_NOT_EXIST) ? 0 : -1;
-    o->named = f;
-    o->ranges[o->range_count++] = (struct dead_range){
-        {topic, f->broker_name, f->address, f->v.m.queue_id}, f->v.m.queue_offset, f->v.m.queue_offset + 1};
-    return 0;
-}
-
 static int find_ranges(struct rmq_client *c, struct dead_order *o, struct str topic, const struct rmq_members *members,
                        struct err *err)
 {
@@ -92,13 +79,53 @@ static int find_ranges(struct rmq_client *c, struct dead_order *o, struct str to
     return 0;
 }
 
+static bool has_id(const struct msg *m, struct str id)
+{
+    return str_eq(msg_property(m->properties, STR_LIT(MSG_PROP_UNIQ_KEY)), id);
+}
+
+static int by_place(const void *x, const void *y)
+{
+    const struct dead_range *a = x, *b = y;
+    const int by_broker = str_cmp(a->queue.broker_name, b->queue.broker_name);
+    if (by_broker)
+        return by_broker;
+    return a->queue.id != b->queue.id ? a->queue.id - b->queue.id : i64_order(&a->from, &b->from);
+}
+
+/* Several letters can have one id. Each gets a range, unless they are so many that the whole topic has to be read. */
+static int find_named(struct rmq_client *c, struct dead_order *o, struct str topic, const struct rmq_members *members,
+                      struct err *err)
+{
+    const struct rmq_key_query q = {
+        .topic = topic, .key = o->selection.id, .unique = true, .end_ms = INT64_MAX, .max = BY_ID_MAX};
+    struct rmq_found *found;
+    size_t n;
+    if (rmq_find_key(c, &q, &found, &n, err))
+        return err->code == ERR_RESP(TOPIC_NOT_EXIST) ? 0 : -1;
+    if (n >= BY_ID_MAX)
+        return find_ranges(c, o, topic, members, err);
+    if ((o->ranges = arena_calloc(&c->arena, (n + 1) * sizeof *o->ranges)) == NULL)
+        return rmq_no_memory(err);
+    for (size_t i = 0; i < n; i++) {
+        const struct rmq_found *f = &found[i];
+        if (has_id(&f->v.m, q.key))
+            o->ranges[o->range_count++] = (struct dead_range){
+                {topic, f->broker_name, f->address, f->v.m.queue_id}, f->v.m.queue_offset, f->v.m.queue_offset + 1, f};
+    }
+    if (o->range_count == 0)
+        return err_set(err, ENOENT, "group %.*s has no dead letter %.*s", STR_ARG(o->selection.group), STR_ARG(q.key));
+    qsort(o->ranges, o->range_count, sizeof *o->ranges, by_place);
+    return 0;
+}
+
 int rmq_dead_prepare(struct rmq_client *c, struct dead_order *o, struct err *err)
 {
     const struct str topic = rmq_dead_letter_topic(c, o->selection.group);
     struct rmq_members members;
     if (note_away(c, o, topic, &members, err))
         return -1;
-    if (str_is_null(o->selection.id) ? find_ranges(c, o, topic, &members, err) : find_named(c, o, topic, err))
+    if (str_is_null(o->selection.id) ? find_ranges(c, o, topic, &members, err) : find_named(c, o, topic, &members, err))
         return -1;
     for (size_t i = 0; i < o->range_count; i++)
         rmq_change_found_at(c, o->ranges[i].queue.broker_name);
@@ -138,7 +165,7 @@ static bool has_reason(const struct dead_selection *s, struct str reason)
 static bool is_selected(const struct dead_selection *s, const struct msg *m)
 {
     return m->store_time >= s->from_ms && (s->to_ms == 0 || m->store_time < s->to_ms) &&
-           has_reason(s, failure_reason_of(m->properties));
+           (str_is_null(s->id) || has_id(m, s->id)) && has_reason(s, failure_reason_of(m->properties));
 }
 
 static int count_letter(struct dead_run *r, const struct msg *m, struct err *err)
@@ -228,6 +255,8 @@ static int take_letter(struct dead_run *r, const struct rmq_found *f, struct err
         return 0;
     if (!o->selection.with_cleared && rmq_is_resent(&r->cleared, m)) {
         r->out->cleared++;
+        if (o->each_cleared)
+            o->each_cleared(o->arg, r->range, m);
         return 0;
     }
     if (o->action == DEAD_COUNT || o->is_preview) {
@@ -264,8 +293,8 @@ static int read_part(struct dead_run *r, struct err *err)
                          .fn = keep_letter,
                          .arg = r};
     r->part_count = 0;
-    if (r->o->named) {
-        r->part[r->part_count++] = *r->o->named;
+    if (r->range->letter) {
+        r->part[r->part_count++] = *r->range->letter;
         return 0;
     }
     if (rmq_walk(r->c, &w, err) == 0)

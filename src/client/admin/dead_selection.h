@@ -23,7 +23,8 @@ struct dead_selection {
 
 struct dead_range {
     struct rmq_queue queue;
-    int64_t from, to; /* the offsets that are still to be looked at */
+    int64_t from, to;               /* the offsets that are still to be looked at */
+    const struct rmq_found *letter; /* its only one, which the index has found; NULL: they have to be read */
 };
 
 enum dead_action { DEAD_COUNT, DEAD_RESEND, DEAD_DROP };
@@ -36,13 +37,14 @@ struct dead_order {
     int64_t until_ms;  /* monotonic time at which it stops, and leaves the rest in its ranges; 0: never */
     /* Called for each letter that the result counts; may be NULL. */
     void (*each)(void *arg, const struct dead_range *in, const struct msg *letter);
+    /* Called for each letter that is left out as it was resent or dropped before; may be NULL. */
+    void (*each_cleared)(void *arg, const struct dead_range *in, const struct msg *letter);
     void *arg;
 
     /* Set by rmq_dead_prepare, or from an earlier preview. */
     struct dead_range *ranges;
     size_t range_count;
-    struct rmq_found *named; /* the letter with selection.id */
-    const char *missed;      /* why the ranges may lack letters; NULL: they are complete */
+    const char *missed; /* why the ranges may lack letters; NULL: they are complete */
 };
 
 struct dead_reason {

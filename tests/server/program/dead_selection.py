@@ -6,7 +6,7 @@ import time
 from harness.machines import until
 from harness.peers import await_in_sync, master_of, name_servers, start_cluster
 from harness.protocols import now_ms
-from harness.protocols.remoting import SEND_BACK, Remoting
+from harness.protocols.remoting import SEND, SEND_BACK, Remoting
 from harness.servers import crocket, exits, lines, output, page, printed, says, servers
 
 SMTP, KEY, SLOW = "ConnectionError: smtp down", "KeyError: 'to'", "TimeoutError"
@@ -111,3 +111,19 @@ assert printed("drop group mail --no-reason")["dropped"] == 0
 
 assert same_as_dry_run("reset group mail --topic orders --to start")["again"] == len(reasons)
 assert same_as_dry_run("purge topic orders")["purged"] == len(reasons)
+
+# An id selects all letters that have it, also more than the 32 that a search of the index returns.
+client = Remoting(name_servers()[machine % 3])  # of a machine that still runs
+for message_id, count in ("FEW", 4), ("MANY", 40):
+    for step in range(count):
+        client.put(SEND, "%DLQ%mail", b"same", dict(UNIQ_KEY=message_id, KEYS=f"k{step}"))
+until(lambda: [printed(f"dead mail --id {name}")["count"] for name in ("FEW", "MANY")] == [4, 40], 30, "all with an id are counted")
+assert [printed(f"drop group mail --id {name}")["dropped"] for name in ("FEW", "MANY")] == [4, 40]
+assert waiting() == {KEY: 3, SLOW: 3}
+
+# resendDeadLetters leaves out what was resent or dropped, and its dry run has its summary.
+before, summary = resent(), f"6 sent back, {len(reasons) + 44} purged"
+says(f"^    {summary}$", "admin resendDeadLetters -g mail --purge --dry-run")
+assert printed("admin resendDeadLetters -g mail --purge --dry-run")["summary"]["sent"] == 6
+says(f"^{summary}$", "admin resendDeadLetters -g mail --purge")
+assert len(resent()) == len(before) + 6 and waiting() == {}

@@ -546,8 +546,7 @@ static void a_message_is_printed_with_all_its_fields(void **state)
     has(printed, "topic='T', flag=0, properties={}}] BODY: hi\n");
 }
 
-/* They stay, so the next call would send them once more. */
-static void dead_letters_that_were_sent_back_can_be_left_out(void **state)
+static void dead_letters_that_were_sent_back_are_counted(void **state)
 {
     uint8_t record[1024];
     struct canned_answer pulled = stored_message(record, STR_NULL);
@@ -563,10 +562,11 @@ static void dead_letters_that_were_sent_back_can_be_left_out(void **state)
         {REQ_SEARCH_OFFSET_BY_TIMESTAMP, .fields = "offset=0"},
         {REQ_GET_MAX_OFFSET, "queueId=0", .fields = "offset=1"},
         {REQ_GET_MAX_OFFSET, .fields = "offset=0"},
+        {REQ_GET_RESENT, .body = "{'runs':[]}"},
         {REQ_CONSUMER_SEND_MSG_BACK},
         pulled};
     RUN(answers, "resendDeadLetters -g G");
-    has(printed, "1 sent back. They also stay in %DLQ%G: add -s 1");
+    has(printed, "1 sent back\n");
 }
 
 /* ---- traces ---- */
@@ -687,7 +687,7 @@ int main(void)
         cmocka_unit_test(a_track_tells_consumed_from_filtered),
         cmocka_unit_test(messages_are_found_by_tag),
         cmocka_unit_test(a_message_is_printed_with_all_its_fields),
-        cmocka_unit_test(dead_letters_that_were_sent_back_can_be_left_out),
+        cmocka_unit_test(dead_letters_that_were_sent_back_are_counted),
         cmocka_unit_test(a_trace_ties_before_and_after),
         cmocka_unit_test(every_command_explains_its_options),
         cmocka_unit_test(a_wrong_command_line_asks_nobody),
