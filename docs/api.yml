@@ -986,7 +986,7 @@ paths:
         "200": {$ref: "#/components/responses/DeadSelection"}
   /api/delayed:
     get:
-      summary: The messages of a topic that wait for their delivery time, those that are due first
+      summary: The messages of a topic that wait for their delivery time, first the cancellable ones that are due first
       parameters:
         - {name: topic, in: query, required: true, schema: {type: string}, example: orders}
         - {name: key, in: query, schema: {type: string}, description: A search key}

@@ -8,6 +8,16 @@ static const struct {
     [DELAYED_UNKNOWN] = {"unknown", "unknown"},
 };
 
+static int rank_of(enum delayed_state state)
+{
+    return state == DELAYED_CANCELLED ? DELAYED_STATES : (int)state;
+}
+
+int delayed_state_order(enum delayed_state a, enum delayed_state b)
+{
+    return rank_of(a) - rank_of(b);
+}
+
 const char *delayed_state_name(enum delayed_state state)
 {
     return states[state].name;

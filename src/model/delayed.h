@@ -30,6 +30,8 @@ struct delayed_query {
 
 enum { DELAYED_LIST_MAX = 10000, DELAYED_CANCEL_MAX = 64 }; /* messages in one request */
 
+/* Compares for a list, which may be cut: first come the messages that can be cancelled, and last those that are. */
+int delayed_state_order(enum delayed_state a, enum delayed_state b);
 const char *delayed_state_name(enum delayed_state state);                              /* for JSON */
 const char *delayed_state_text(enum delayed_state state);                              /* for people */
 void delayed_write_all(struct jw *w, const struct delayed_message *all, size_t count); /* as the member "messages" */

@@ -257,6 +257,7 @@ const chinese: Record<string, string> = {
   "No delayed messages found": "未找到延迟消息",
   "These messages will never be delivered": "这些消息将永远不会被投递",
   "Only those that are due first are shown": "仅显示最先到期的消息",
+  "other messages have its id and delivery time, and can only be cancelled together with it": "其他消息与它的 ID 和投递时间相同，只能一起取消",
   "it was sent with a delay level": "该消息使用延迟级别发送",
   "its producer gave it no usable message id": "生产者未提供可用的消息 ID",
   "Resend": "重新投递",

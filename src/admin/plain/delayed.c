@@ -11,8 +11,9 @@ enum { LISTED = 100 };
 
 static const struct arg_option options[] = {
     {"k", "key", "KEY", false, "only those with this search key"},
-    {NULL, "id", "ID", false, "only the one with this message id"},
-    {NULL, "max", "N", false, "at most so many, those that are due first (default 100, with --cancel 10000)"},
+    {NULL, "id", "ID", false, "only those with this message id"},
+    {NULL, "max", "N", false,
+     "at most so many, first the waiting ones that are due first (default 100, with --cancel 10000)"},
     {NULL, "cancel", NULL, false, "cancel them, so that they are never delivered"},
     {NULL, "all", NULL, false, "lets --cancel take all of the topic, without --key or --id"},
 };
@@ -61,12 +62,18 @@ static void preview(struct admin *a, struct str topic, struct rmq_delayed *list)
 
 static int cancel(struct admin *a, const struct delayed_query *q, struct rmq_delayed *list, struct err *err)
 {
-    int64_t cancelled = 0;
+    int64_t cancelled = list->cancelled; /* the list may lack some of those that were cancelled before */
+    const bool is_full = list->count && list->messages[list->count - 1].state == DELAYED_WAITS;
+    int64_t others = list->total - list->cancelled;
     if (list->total == 0 && list->missed == NULL)
         return err_set(err, ENOENT,
                        "nothing was cancelled: no such message of topic %.*s waits. If one was sent, "
                        "it has been delivered: crocket where tells",
                        STR_ARG(q->topic));
+    for (size_t i = 0; i < list->count; i++) {
+        cancelled -= list->messages[i].state == DELAYED_CANCELLED;
+        others -= list->messages[i].state != DELAYED_CANCELLED;
+    }
     if (a->dry_run)
         preview(a, q->topic, list);
     else if (rmq_cancel_delayed(&a->client, q->topic, list->messages, list->count, err))
@@ -77,7 +84,7 @@ static int cancel(struct admin *a, const struct delayed_query *q, struct rmq_del
     if (a->out.json)
         jw_members(&a->out.w, JW("cancelled", cancelled), JW("total", list->total));
     output_text(&a->out, "cancelled %lld of %lld delayed messages%s\n", (long long)cancelled, (long long)list->total,
-                list->total > (int64_t)list->count ? "; repeat this for the others" : "");
+                is_full && others > 0 ? "; repeat this for the others" : "");
     a->exit_code = cancelled < list->total;
     return 0;
 }
@@ -101,8 +108,7 @@ static int run(struct admin *a, struct err *err)
     output_i64(&a->out, PLAIN_TEXT(a, "delayed messages of topic %.*s:", STR_ARG(q.topic)), "total", list.total);
     print_messages(&a->out, &list);
     if (list.total > (int64_t)list.count)
-        output_text(&a->out, "and %lld that are due later; --max lists more\n",
-                    (long long)(list.total - (int64_t)list.count));
+        output_text(&a->out, "and %lld others; --max lists more\n", (long long)(list.total - (int64_t)list.count));
     return plain_end_list(a, list.missed);
 }
 

@@ -1,39 +1,36 @@
 /*
  * A query with a key or an id goes through the key index, so it costs the same however many messages wait. Any other query reads
  * all waiting messages of the topic, and so does one for which the index may be incomplete.
- *
- * A timed message can have several records, one for each stage. Like its recall, they all have its id and its slot.
  */
 #include "broker/admin/delayed_list.h"
 
 #include "base/array.h"
 #include "broker/schedule/schedule.h"
 #include "broker/timer/cancel.h"
+#include "broker/timer/timed_set.h"
 #include "broker/timer/timer.h"
 #include "broker/timer/timer_int.h"
 #include "message/delay_level.h"
 #include "os/clock.h"
-#include "os/thread.h"
 #include "store/deletion.h"
-#include "store/read/query.h"
 
 #include <stdlib.h>
 
-enum { SEARCH_MS = 4000, FOUND_MAX = 500000, INDEXED_MAX = 4096, VISIBLE_MS = 2000, ENTRIES = 256 };
+enum { SEARCH_MS = 4000, FOUND_MAX = 500000, ENTRIES = 256 };
 
 struct waiting_message {
-    int64_t due_ms, log_offset; /* of its latest record; -1: only a recall was found */
-    bool is_recalled;
+    int64_t due_ms, log_offset; /* of its latest record */
+    enum delayed_state state;
+    const char *why;
 };
 
 struct delayed_search {
     struct broker *b;
     const struct delayed_query *query;
-    struct waiting_message **found;
+    struct waiting_message *found;
     size_t count, cap;
-    struct map timed; /* "SLOT ID" -> struct waiting_message */
-    struct arena arena;
-    struct buf key;
+    struct timed_set timed; /* they join `found` at the end */
+    bool wants_namesakes;   /* the selected messages are in `timed` already */
     struct store_window window;
     int64_t until_ms;
     bool is_cut, failed;
@@ -41,7 +38,8 @@ struct delayed_search {
 
 static bool is_over(struct delayed_search *s)
 {
-    s->is_cut |= s->count >= FOUND_MAX || clock_mono_ms() > s->until_ms;
+    s->is_cut |= s->count + s->timed.count >= FOUND_MAX || clock_mono_ms() > s->until_ms;
+    s->failed |= s->timed.failed;
     return s->is_cut || s->failed;
 }
 
@@ -51,33 +49,24 @@ static bool fits(const struct delayed_query *q, struct str properties)
            (q->id.len == 0 || str_eq(q->id, msg_property(properties, STR_LIT(MSG_PROP_UNIQ_KEY))));
 }
 
-static struct waiting_message *add(struct delayed_search *s, int64_t due_ms, int64_t log_offset)
+static void add(struct delayed_search *s, struct waiting_message w)
 {
-    struct waiting_message *w = arena_alloc(&s->arena, sizeof *w);
-    s->failed |= w == NULL || !ARRAY_ROOM(s->found, &s->cap, s->count + 1);
-    if (s->failed)
-        return NULL;
-    *w = (struct waiting_message){due_ms, log_offset};
-    return s->found[s->count++] = w;
+    s->failed |= !ARRAY_ROOM(s->found, &s->cap, s->count + 1);
+    if (!s->failed)
+        s->found[s->count++] = w;
 }
 
 /* ---- timed messages ---- */
 
-static struct waiting_message *timed_of(struct delayed_search *s, const struct timer_message *m)
+/* Beyond the limit, only a cancellation finds out that a message has namesakes. */
+static void add_message(struct delayed_search *s, const struct timer_message *m)
 {
-    const struct timer *t = s->b->timer;
-    const int64_t slot_ms = timer_floor(t, m->out_ms);
-    const struct str id = m->delete_key.len ? timer_recalled_id(m) : m->uniq_key;
-    buf_clear(&s->key);
-    if (id.len)
-        buf_printf(&s->key, "%lld %.*s", (long long)slot_ms, STR_ARG(id));
-    else
-        buf_printf(&s->key, "%llx", (unsigned long long)(timer_entry_of(t, m).lineage - (uint64_t)m->rolls));
-    s->failed |= !buf_ok(&s->key);
-    struct waiting_message *w = map_get(&s->timed, buf_str(&s->key));
-    if (w == NULL && (w = add(s, slot_ms + t->precision_ms, -1)))
-        s->failed |= !map_put(&s->timed, buf_str(&s->key), w, NULL);
-    return s->failed ? NULL : w;
+    if (!fits(s->query, m->v.m.properties)) {
+        if (s->timed.namesakes.count < FOUND_MAX)
+            timed_set_add_other(&s->timed, m);
+    } else if (!s->wants_namesakes) {
+        timed_set_add(&s->timed, m, cancel_blocker(s->b, m));
+    }
 }
 
 /* A record that has expired or is damaged is not delivered. */
@@ -90,24 +79,30 @@ static bool add_timed(void *arg, int64_t log_offset)
     s->failed |= read_must_wait(verdict);
     if (verdict != READ_FOUND || m.out_ms < 0 || !str_eq(m.real_topic, s->query->topic) || !cancel_may_wait(s->b, &m))
         return !is_over(s);
-    const bool is_recall = m.delete_key.len > 0;
-    const bool counts =
-        is_recall ? cancel_is_effective(s->b, &m) : fits(s->query, m.v.m.properties) && !timer_topic_was_deleted(t, &m);
-    struct waiting_message *w = counts ? timed_of(s, &m) : NULL;
-    if (w && is_recall)
-        w->is_recalled = true;
-    else if (w && log_offset > w->log_offset)
-        w->log_offset = log_offset;
+    if (cancel_is_effective(s->b, &m))
+        timed_set_add_recall(&s->timed, &m);
+    else if (m.delete_key.len == 0 && !timer_topic_was_deleted(t, &m))
+        add_message(s, &m);
     return !is_over(s);
 }
 
-/* A record can be read only once the disk and the replicas have it. */
-static bool await_visible(const struct cq *q, int64_t end)
+/* Only a search by key or id lists cancelled messages. */
+static void join_timed(struct delayed_search *s)
 {
-    for (const int64_t until_ms = clock_mono_ms() + VISIBLE_MS; cq_max(q) < end; thread_sleep_ms(2))
-        if (clock_mono_ms() >= until_ms)
-            return false;
-    return true;
+    timed_set_settle(&s->timed);
+    for (size_t i = 0; i < s->timed.count; i++) {
+        const struct timed_item *item = &s->timed.items[i];
+        struct waiting_message w = {item->slot_ms + s->b->timer->precision_ms, item->log_offset, .why = item->blocker};
+        if (w.why == NULL && namesakes_have_other(item->namesakes))
+            w.why = CANCEL_HAS_NAMESAKES;
+        if (namesake_is_recalled(item->namesakes, item->born_ms))
+            w = (struct waiting_message){w.due_ms, w.log_offset, DELAYED_CANCELLED};
+        else if (w.why)
+            w.state = DELAYED_NOT_CANCELLABLE;
+        if (w.state != DELAYED_CANCELLED || s->query->key.len || s->query->id.len)
+            add(s, w);
+    }
+    s->failed |= s->timed.failed;
 }
 
 /* ---- messages with a delay level ---- */
@@ -132,7 +127,8 @@ static bool add_delayed(void *arg, int64_t log_offset)
     verdict = store_entries(s->b->store, q, v.m.queue_offset, &e, 1, &n);
     s->failed |= read_must_wait(verdict);
     if (verdict == READ_FOUND && n == 1)
-        (void)add(s, schedule_due_ms(s->b->schedule, level, &e, v.m.store_time), log_offset);
+        add(s, (struct waiting_message){schedule_due_ms(s->b->schedule, level, &e, v.m.store_time), log_offset,
+                                        DELAYED_NOT_CANCELLABLE, "it was sent with a delay level"});
     return !is_over(s);
 }
 
@@ -158,58 +154,50 @@ static void scan_level(struct delayed_search *s, int level)
 
 static void scan_all(struct delayed_search *s)
 {
-    const struct timer_query query = {&s->query->topic, 1, await_visible};
+    const struct timer_query query = {&s->query->topic, 1, timed_await_visible};
     if (s->b->timer && !timer_each_record(s->b, &query, add_timed, s) && !s->is_cut)
         s->failed = true;
     for (int level = 1; level <= DELAY_LEVELS_MAX; level++)
         scan_level(s, level);
 }
 
-/* Returns false if the index may lack records. */
-static bool each_indexed(struct delayed_search *s, const char *topic, struct str key, bool (*fn)(void *, int64_t))
+/* Recalls and namesakes have the id of a message, but not its keys. Returns false if the index may lack some. */
+static bool add_namesakes(struct delayed_search *s)
 {
-    int64_t offsets[INDEXED_MAX];
-    bool is_unreadable = false;
-    const size_t n = store_query_indexed(s->b->store, str_from(topic), key, offsets, INDEXED_MAX, &is_unreadable);
-    if (is_unreadable || n == INDEXED_MAX)
-        return false;
-    for (size_t i = 0; i < n && fn(s, offsets[i]);)
-        i++;
-    return true;
-}
-
-/* A recall has the id of its message, but not its keys. */
-static bool add_recalls(struct delayed_search *s)
-{
+    struct map searched = {0};
     struct timer_message m;
-    for (size_t i = 0, n = s->count; i < n && !is_over(s); i++) {
-        const int64_t at = s->found[i]->log_offset;
-        if (at < 0 || timer_read_in(s->b->timer, &s->window, at, &m) != READ_FOUND || m.uniq_key.len == 0)
+    bool is_complete = true;
+    s->wants_namesakes = true;
+    for (size_t i = 0; is_complete && i < s->timed.count && !is_over(s); i++) {
+        const enum read_verdict verdict = timer_read_in(s->b->timer, &s->window, s->timed.items[i].log_offset, &m);
+        if (verdict != READ_FOUND || m.uniq_key.len == 0 || map_get(&searched, m.uniq_key))
             continue;
-        const struct str id = arena_str(&s->arena, m.uniq_key);
-        if (str_is_null(id) || !each_indexed(s, TIMER_TOPIC, id, add_timed))
-            return false;
+        const struct str id = arena_str(&s->timed.arena, m.uniq_key);
+        is_complete = !str_is_null(id) && map_put(&searched, id, s, NULL) &&
+                      timed_each_indexed(s->b, TIMER_TOPIC, id, add_timed, s);
     }
-    return true;
+    s->wants_namesakes = false;
+    map_free(&searched, NULL);
+    return is_complete;
 }
 
 static bool search_index(struct delayed_search *s)
 {
-    struct store *store = s->b->store;
     const struct str key = s->query->id.len ? s->query->id : s->query->key;
-    if (key.len == 0 || !s->b->store_conf->messageIndexEnable ||
-        !store_await_indexed(store, store_log_end(store), NULL))
+    if (key.len == 0 || !timed_await_index(s->b))
         return false;
-    if (s->b->timer && !(each_indexed(s, TIMER_TOPIC, key, add_timed) && add_recalls(s)))
+    if (s->b->timer && !(timed_each_indexed(s->b, TIMER_TOPIC, key, add_timed, s) && add_namesakes(s)))
         return false;
-    return each_indexed(s, SCHEDULE_TOPIC, key, add_delayed);
+    return timed_each_indexed(s->b, SCHEDULE_TOPIC, key, add_delayed, s);
 }
 
 /* ---- the result ---- */
 
-static int due_first(const void *x, const void *y)
+static int waiting_first(const void *x, const void *y)
 {
-    const struct waiting_message *a = *(struct waiting_message *const *)x, *b = *(struct waiting_message *const *)y;
+    const struct waiting_message *a = x, *b = y;
+    if (a->state != b->state)
+        return delayed_state_order(a->state, b->state);
     return a->due_ms != b->due_ms ? i64_order(&a->due_ms, &b->due_ms) : i64_order(&a->log_offset, &b->log_offset);
 }
 
@@ -217,27 +205,17 @@ static bool describe(struct delayed_search *s, const struct waiting_message *w, 
                      struct delayed_message *out)
 {
     struct msg_view v;
-    struct timer_message m;
-    const char *blocker = "it was sent with a delay level";
     if (store_read_next(s->b->store, w->log_offset, &s->window, &v) != READ_FOUND)
         return false;
     *out = (struct delayed_message){.offset = -1,
                                     .id = arena_str(a, msg_property(v.m.properties, STR_LIT(MSG_PROP_UNIQ_KEY))),
                                     .keys = arena_str(a, msg_property(v.m.properties, STR_LIT(MSG_PROP_KEYS))),
                                     .tag = arena_str(a, msg_property(v.m.properties, STR_LIT(MSG_PROP_TAGS))),
-                                    .due_ms = w->due_ms};
-    if (str_eqz(v.m.topic, TIMER_TOPIC)) {
-        if (timer_read_in(s->b->timer, &s->window, w->log_offset, &m) != READ_FOUND)
-            return false;
-        out->offset = m.v.m.queue_offset;
-        blocker = cancel_blocker(s->b, &m);
-    }
-    if (w->is_recalled) {
-        out->state = DELAYED_CANCELLED;
-    } else if (blocker) {
-        out->state = DELAYED_NOT_CANCELLABLE;
-        out->why = str_from(blocker);
-    }
+                                    .due_ms = w->due_ms,
+                                    .state = w->state,
+                                    .why = str_from(w->why)};
+    if (str_eqz(v.m.topic, TIMER_TOPIC))
+        out->offset = v.m.queue_offset;
     return arena_ok(a);
 }
 
@@ -246,11 +224,10 @@ static bool list_found(struct delayed_search *s, struct arena *a, struct delayed
     const struct delayed_query *q = s->query;
     *out = (struct delayed_list){arena_calloc(a, (size_t)q->max * sizeof *out->messages), .is_cut = s->is_cut};
     if (s->count)
-        qsort(s->found, s->count, sizeof *s->found, due_first);
+        qsort(s->found, s->count, sizeof *s->found, waiting_first);
     for (size_t i = 0; out->messages && i < s->count; i++) {
-        const struct waiting_message *w = s->found[i];
-        if (w->log_offset < 0 || (w->is_recalled && q->key.len == 0 && q->id.len == 0))
-            continue;
+        const struct waiting_message *w = &s->found[i];
+        out->cancelled += w->state == DELAYED_CANCELLED;
         if (++out->total <= q->max && !describe(s, w, a, &out->messages[out->count++]))
             return false;
     }
@@ -260,7 +237,7 @@ static bool list_found(struct delayed_search *s, struct arena *a, struct delayed
 bool delayed_list(struct broker *b, const struct caller *c, const struct delayed_query *query, struct arena *a,
                   struct delayed_list *out, struct refusal *no)
 {
-    struct delayed_search s = {b, query, .until_ms = clock_mono_ms() + SEARCH_MS};
+    struct delayed_search s = {b, query, .timed = {b}, .until_ms = clock_mono_ms() + SEARCH_MS};
     if (!caller_may(c, MAY_GET, RESOURCE_TOPIC, query->topic, no))
         return false;
     if (query->max < 1 || query->max > DELAYED_LIST_MAX)
@@ -269,14 +246,13 @@ bool delayed_list(struct broker *b, const struct caller *c, const struct delayed
         return refuse(no, REFUSED_SYSTEM_ERROR, "broker %s has no master at the moment", b->conf->brokerName);
     if (!search_index(&s)) {
         s.count = 0;
-        map_clear(&s.timed, NULL);
+        timed_set_free(&s.timed);
         scan_all(&s);
     }
+    join_timed(&s);
     const bool is_listed = !s.failed && list_found(&s, a, out);
     free(s.found);
-    map_free(&s.timed, NULL);
-    arena_free(&s.arena);
-    buf_free(&s.key);
+    timed_set_free(&s.timed);
     store_window_free(&s.window);
     return is_listed ||
            refuse(no, REFUSED_SYSTEM_ERROR, "the delayed messages of topic %.*s cannot be read now; try again",

@@ -9,10 +9,11 @@
 struct broker;
 
 struct delayed_list {
-    struct delayed_message *messages; /* those that are due first, in the arena */
+    struct delayed_message *messages; /* by delayed_state_order and then by time, in the arena */
     size_t count;
-    int64_t total; /* number of all that fit the query */
-    bool is_cut;   /* too many wait to read them all, so `total` is too low */
+    int64_t total;     /* number of all that fit the query */
+    int64_t cancelled; /* of `total` */
+    bool is_cut;       /* too many wait to read them all, so `total` is too low */
 };
 
 /* Cancelled and recalled messages are listed only for a query with a key or an id. */

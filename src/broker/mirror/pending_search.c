@@ -4,6 +4,7 @@
  */
 #include "broker/mirror/pending_int.h"
 
+#include "message/recall_limit.h"
 #include "message/transaction.h"
 #include "store/deletion.h"
 #include "store/read/query.h"
@@ -101,7 +102,8 @@ static bool is_recall_of(const struct msg_view *v, const struct msg_view *here)
 {
     struct str out_ms = property(v, MSG_PROP_TIMER_OUT_MS);
     return out_ms.len && str_eq(out_ms, property(here, MSG_PROP_TIMER_OUT_MS)) &&
-           str_eq(property(v, MSG_PROP_UNIQ_KEY), property(here, MSG_PROP_TIMER_DEL_UNIQKEY));
+           str_eq(property(v, MSG_PROP_UNIQ_KEY), property(here, MSG_PROP_TIMER_DEL_UNIQKEY)) &&
+           v->m.born_time <= recall_born_until(&here->m);
 }
 
 /* here: a record with the message's id. */

@@ -13,6 +13,8 @@ struct broker;
 struct timer_message;
 struct timer_query;
 
+#define CANCEL_HAS_NAMESAKES "other messages have its id and delivery time, and can only be cancelled together with it"
+
 /* Returns whether the timer has yet to deliver the slot of a record. */
 bool cancel_may_wait(const struct broker *b, const struct timer_message *m);
 /* Returns why a message of the timer topic cannot be cancelled at any time; NULL: it can. */

@@ -13,6 +13,7 @@
 #include "broker/timer/timer.h"
 #include "broker/timer/timer_int.h"
 #include "broker/topic/topic_manager.h"
+#include "message/recall_limit.h"
 #include "model/mirrored.h"
 #include "os/clock.h"
 #include "os/thread.h"
@@ -22,7 +23,8 @@
 /* Contents of a recall handle, which producers get in the answer to a send. */
 struct recall {
     struct str topic, broker, id;
-    int64_t time_ms; /* delivery time; -1: the handle has something else there */
+    int64_t time_ms;           /* delivery time; -1: the handle has something else there */
+    const int64_t *born_until; /* see recall_limit.h; NULL: it is a producer's recall */
 };
 
 /* Parses a recall handle: base64 of "v1 TOPIC BROKER TIME ID". */
@@ -129,6 +131,8 @@ static void properties_of(struct buf *out, const struct recall *r, bool with_top
     msg_property_add(out, STR_LIT(MSG_PROP_UNIQ_KEY), r->id);
     msg_property_add_i64(out, STR_LIT(MSG_PROP_TIMER_DELIVER_MS), r->time_ms);
     msg_property_add_i64(out, STR_LIT(MSG_PROP_BORN_TIMESTAMP), now);
+    if (r->born_until)
+        msg_property_add_i64(out, STR_LIT(RECALL_PROP_BORN_UNTIL), *r->born_until);
     if (producer_group.len)
         msg_property_add(out, STR_LIT(MSG_PROP_PGROUP), producer_group);
     out->failed |= !buf_ok(&key);
@@ -183,9 +187,9 @@ static bool check_stored(const struct broker *b, const struct recall *r, const s
 }
 
 bool recall_store(struct broker *b, const struct caller *c, struct str topic, struct str id, int64_t out_ms,
-                  int64_t *end)
+                  int64_t born_until, int64_t *end)
 {
-    const struct recall r = {.topic = topic, .id = id, .time_ms = out_ms + 1};
+    const struct recall r = {.topic = topic, .id = id, .time_ms = out_ms + 1, .born_until = &born_until};
     struct put_result stored;
     *end = 0;
     for (int with_topic = 0; with_topic < 2; with_topic++) {

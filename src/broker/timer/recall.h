@@ -29,7 +29,7 @@ bool recall_handle_broker(struct arena *a, struct str handle, struct str *out);
 bool recall_check_region(const struct topic *t, struct refusal *no);
 /* Returns whether the recall is stored before the slot out_ms is delivered. *end: its end in the log; 0: nothing is stored. */
 bool recall_store(struct broker *b, const struct caller *c, struct str topic, struct str id, int64_t out_ms,
-                  int64_t *end);
+                  int64_t born_until, int64_t *end);
 /* Waits, as a send does, until the replicas have the log up to `end`: otherwise the next master would deliver the message. */
 bool recall_await(const struct broker *b, int64_t end);
 

@@ -8,8 +8,10 @@
 
 #include "base/array.h"
 #include "base/javahash.h"
+#include "base/minmax.h"
 #include "broker/timer/cancel.h"
 #include "broker/timer/timer_int.h"
+#include "message/recall_limit.h"
 
 #include <stdlib.h>
 
@@ -31,7 +33,8 @@ struct timer_count {
     bool wants_recalls;                                                    /* the first pass; otherwise messages */
     struct found_entry *found;
     size_t n_found, cap_found, left;
-    struct map recalled;
+    struct map recalled; /* key_of -> the latest born time that is recalled, in `limits` */
+    struct arena limits;
     struct buf key;
     struct store_window window;
     int64_t counted, spares;
@@ -82,6 +85,25 @@ static struct str key_of(struct timer_count *c, const struct timer_message *m, s
     return buf_str(&c->key);
 }
 
+static void note_recall(struct timer_count *c, const struct timer_message *m)
+{
+    const struct str key = key_of(c, m, timer_recalled_id(m));
+    int64_t *until = map_get(&c->recalled, key);
+    if (until == NULL && (until = arena_alloc(&c->limits, sizeof *until))) {
+        *until = INT64_MIN;
+        c->failed |= !map_put(&c->recalled, key, until, NULL);
+    }
+    c->failed |= until == NULL;
+    if (until)
+        *until = max_i64(*until, recall_born_until(&m->v.m));
+}
+
+static bool is_recalled(struct timer_count *c, const struct timer_message *m)
+{
+    const int64_t *until = m->uniq_key.len ? map_get(&c->recalled, key_of(c, m, m->uniq_key)) : NULL;
+    return until && m->v.m.born_time <= *until;
+}
+
 static void count_one(struct timer_count *c, int64_t due_ms, bool spare)
 {
     *(spare ? &c->spares : &c->counted) += 1;
@@ -103,10 +125,10 @@ static void look_at_record(struct timer_count *c, int64_t physical_offset, bool 
         !is_wanted(c, m.real_topic))
         return;
     if (c->wants_recalls) {
-        c->failed |= !map_put(&c->recalled, key_of(c, &m, timer_recalled_id(&m)), c, NULL);
+        note_recall(c, &m);
         return;
     }
-    if (timer_topic_was_deleted(c->t, &m) || (m.uniq_key.len && map_get(&c->recalled, key_of(c, &m, m.uniq_key))))
+    if (timer_topic_was_deleted(c->t, &m) || is_recalled(c, &m))
         return;
     if (m.out_ms > c->out->last_ms && !str_eq(c->out->topic, m.real_topic))
         c->out->topic = arena_str(c->arena, m.real_topic);
@@ -187,6 +209,7 @@ static bool search(struct broker *b, struct timer_count *c)
     }
     free(c->found);
     map_free(&c->recalled, NULL);
+    arena_free(&c->limits);
     buf_free(&c->key);
     store_window_free(&c->window);
     return !c->failed;

@@ -5,8 +5,10 @@
  */
 #include "base/array.h"
 #include "base/log.h"
+#include "base/minmax.h"
 #include "broker/loop/undelivered.h"
 #include "broker/timer/timer_int.h"
+#include "message/recall_limit.h"
 #include "os/clock.h"
 #include <errno.h>
 #include <stdio.h>
@@ -18,8 +20,9 @@ enum {
 };
 
 struct timer_deleted {
-    struct str topic; /* topic of the recalled message */
-    bool found;
+    struct str topic;   /* topic of the recalled message */
+    int64_t born_until; /* a message with the id that was born later is not recalled */
+    int found;
     int repeated; /* number of further recalls: each is stored in the format of either version of Java */
 };
 
@@ -187,6 +190,7 @@ static enum timer_outcome note_deleted(struct timer *t, const struct tlog_entry 
         return TIMER_PASSED;
     struct timer_deleted *d = map_get(&s->deleted, key);
     if (d) {
+        d->born_until = max_i64(d->born_until, recall_born_until(&m.v.m));
         d->repeated++;
         return TIMER_PASSED;
     }
@@ -194,7 +198,7 @@ static enum timer_outcome note_deleted(struct timer *t, const struct tlog_entry 
     if (d == NULL)
         return TIMER_FAILED;
     char *name = (char *)(d + 1);
-    *d = (struct timer_deleted){.topic = str_put(&name, m.real_topic)};
+    *d = (struct timer_deleted){.topic = str_put(&name, m.real_topic), .born_until = recall_born_until(&m.v.m)};
     return map_put(&s->deleted, key, d, NULL) ? TIMER_PASSED : TIMER_FAILED;
 }
 
@@ -206,9 +210,10 @@ static bool is_deleted(struct timer *t, const struct timer_message *m)
         return false;
     struct str key = deleted_key(text, m->real_topic, m->uniq_key);
     struct timer_deleted *d = str_is_null(key) ? NULL : map_get(&t->slot.deleted, key);
-    if (d)
-        d->found = true;
-    return d != NULL;
+    if (d == NULL || m->v.m.born_time > d->born_until)
+        return false;
+    d->found++;
+    return true;
 }
 
 /* ---- opening a slot ---- */
@@ -440,14 +445,14 @@ static void record_lost_ahead(struct timer *t, size_t from)
 }
 
 /* Ends the delivery of a slot. Each recall was counted as one waiting message less; that is corrected here for repeated
- * recalls, and for those whose message was not found. */
+ * recalls, and for those that have found no message, or several. */
 static void finish_slot(struct timer *t)
 {
     struct timer_slot *s = &t->slot;
     for (struct map_slot *e = NULL; (e = map_next(&s->deleted, e));) {
         const struct timer_deleted *d = e->value;
         if (d->topic.len)
-            topic_counts_add(t->metrics, d->topic, d->repeated + !d->found);
+            topic_counts_add(t->metrics, d->topic, d->repeated + 1 - d->found);
     }
     close_slot(s);
     timers_slot_done(t->files);

@@ -57,12 +57,15 @@ static int list_on(struct rmq_client *c, const struct rmq_member_group *g, const
         out->messages[out->count++].broker = g->name;
     }
     out->total += json_i64(json, "total", 0);
+    out->cancelled += json_i64(json, "cancelled", 0);
     return json_bool(json, "cut", false) ? note_missed(c, out, g->name, "has too many to read them all", err) : 0;
 }
 
-static int due_first(const void *x, const void *y)
+static int waiting_first(const void *x, const void *y)
 {
     const struct delayed_message *a = x, *b = y;
+    if (a->state != b->state)
+        return delayed_state_order(a->state, b->state);
     if (a->due_ms != b->due_ms)
         return i64_order(&a->due_ms, &b->due_ms);
     const int by_broker = str_cmp(a->broker, b->broker);
@@ -85,7 +88,7 @@ int rmq_list_delayed(struct rmq_client *c, const struct delayed_query *query, st
         if (list_on(c, &members.groups[i], query, out, err))
             return -1;
     if (out->count)
-        qsort(out->messages, out->count, sizeof *out->messages, due_first);
+        qsort(out->messages, out->count, sizeof *out->messages, waiting_first);
     if (out->count > (size_t)query->max)
         out->count = (size_t)query->max;
     return 0;
@@ -117,16 +120,39 @@ static const struct json *ask_to_cancel(struct rmq_client *c, struct str topic, 
     return results;
 }
 
+static bool waits_with(const struct delayed_message *m, const struct delayed_message *other)
+{
+    return m->state == DELAYED_WAITS && str_eq(m->broker, other->broker);
+}
+
+/* Chooses the messages of one request, beginning with the first. A broker cancels those with one id and one delivery time only
+ * together, so they are not split. Returns their number. */
+static size_t choose_some(struct delayed_message *all, size_t count, struct delayed_message *some[DELAYED_CANCEL_MAX])
+{
+    size_t n = 0;
+    for (size_t first = 0; first < count && n < DELAYED_CANCEL_MAX; first++) {
+        const size_t before = n;
+        bool is_new = waits_with(&all[first], all);
+        for (size_t i = 0; is_new && i < n; i++)
+            is_new = some[i] != &all[first];
+        for (size_t i = first; is_new && i < count; i++) {
+            if (all[i].due_ms != all[first].due_ms || !str_eq(all[i].id, all[first].id) || !waits_with(&all[i], all))
+                continue;
+            if (n == DELAYED_CANCEL_MAX)
+                return before ? before : n;
+            some[n++] = &all[i];
+        }
+    }
+    return n;
+}
+
 /* Cancels some waiting messages of the broker that has the first one. After a failure its others are not tried. */
 static int cancel_some(struct rmq_client *c, struct str topic, struct delayed_message *all, size_t count,
                        struct err *err)
 {
     struct delayed_message *some[DELAYED_CANCEL_MAX] = {all};
     char plain[PLAIN_ERROR];
-    size_t n = 1;
-    for (size_t i = 1; i < count && n < DELAYED_CANCEL_MAX; i++)
-        if (all[i].state == DELAYED_WAITS && str_eq(all[i].broker, all->broker))
-            some[n++] = &all[i];
+    size_t n = choose_some(all, count, some);
     const struct json *results = ask_to_cancel(c, topic, some, n, err);
     if (results == NULL && err->code == ERR_RESP(NO_PERMISSION))
         return -1;
@@ -140,7 +166,7 @@ static int cancel_some(struct rmq_client *c, struct str topic, struct delayed_me
         return 0;
     const struct str why = arena_str(&c->arena, str_from(rmq_plain_error(err->text, plain)));
     for (size_t i = 0; i < count; i++)
-        if (all[i].state == DELAYED_WAITS && str_eq(all[i].broker, all->broker)) {
+        if (waits_with(&all[i], all)) {
             all[i].state = DELAYED_UNKNOWN;
             all[i].why = why;
         }

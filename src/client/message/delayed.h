@@ -9,9 +9,10 @@
 #include "model/delayed.h"
 
 struct rmq_delayed {
-    struct delayed_message *messages; /* those that are due first */
+    struct delayed_message *messages; /* by delayed_state_order, and then those that are due first */
     size_t count;
     int64_t total;      /* number of all that fit the query */
+    int64_t cancelled;  /* of `total` */
     const char *missed; /* why there may be more than `total`; NULL: there are not */
 };
 

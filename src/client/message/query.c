@@ -13,6 +13,7 @@
 #include "client/message/pull.h"
 #include "message/delay_level.h"
 #include "message/pending.h"
+#include "message/recall_limit.h"
 #include "os/clock.h"
 #include "wire/remoting/headers/headers_admin.h"
 #include "wire/remoting/headers/headers_client.h"
@@ -274,6 +275,7 @@ static void look_at_timed(struct waiting_query *s, struct rmq_found *f)
     for (size_t i = 0; i < n; i++) {
         const struct msg *m = &same[i].v.m;
         f->is_recalled |= is_recall(m) && number_in(m, MSG_PROP_TIMER_OUT_MS) == f->due_ms &&
+                          f->v.m.born_time <= recall_born_until(m) &&
                           str_eq(msg_property(m->properties, STR_LIT(MSG_PROP_REAL_TOPIC)), f->v.m.topic);
     }
 }

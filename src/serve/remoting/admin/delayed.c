@@ -15,7 +15,7 @@ static bool handle_list(struct rem_request *rq, const void *header, struct jw *w
     if (body == NULL || !delayed_list(face_of(rq)->broker, CALLER(rq), &query, rq->arena, &list, no))
         return false;
     delayed_write_all(w, list.messages, list.count);
-    jw_members(w, JW("total", list.total), JW_BOOL("cut", list.is_cut));
+    jw_members(w, JW("total", list.total), JW("cancelled", list.cancelled), JW_BOOL("cut", list.is_cut));
     return true;
 }
 
