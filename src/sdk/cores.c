@@ -106,9 +106,10 @@ static const char *or_empty(const char *text)
 }
 
 /* Returns all settings that a core depends on, as text. NULL when out of memory. */
-static char *key_of(const struct client_conf *c, const struct tls_conf *tls)
+static char *key_of(const struct client_conf *c, const struct tls_conf *tls, bool consumes)
 {
     struct buf b = {0};
+    buf_add_byte(&b, consumes ? 'c' : 'p');
     buf_printf(&b, "%s\n%s\n%s\n%s\n%s\n%s\n%" PRId32 "\n%" PRId32 "\n%" PRId32 "\n",
                setting(c->namesrvAddr, "NAMESRV_ADDR", ""), or_empty(c->instanceName), or_empty(c->unitName),
                setting(c->accessKey, "ROCKETMQ_ACCESS_KEY", ""), setting(c->secretKey, "ROCKETMQ_SECRET_KEY", ""),
@@ -251,7 +252,7 @@ struct core_share *cores_take(const struct client_conf *conf, const struct tls_c
     struct err err = {ENOMEM, "out of memory for a client"};
     crocket_error e;
     pthread_once(&watched, watch_forks);
-    char *key = driven ? NULL : key_of(conf, tls);
+    char *key = driven ? NULL : key_of(conf, tls, consumer_group != NULL);
     pthread_mutex_lock(&lock);
     struct core_share *s = key ? find_share(key, consumer_group) : NULL;
     if (s)

@@ -1,7 +1,8 @@
 /*
  * Cores of this process: event loops with their connections. Clients with the same settings share one, so that a
  * thousand producers need no more threads and connections than one. Two consumers of the same group need separate
- * cores, as brokers tell members apart by their connection.
+ * cores, as brokers tell members apart by their connection. Consumers never share one with producers: on a slow link,
+ * their heartbeats, locks and renewals would wait for minutes behind a burst of sends.
  *
  * Ownership: from cores_take to cores_give, which frees the core with its last user. Threads: any.
  */

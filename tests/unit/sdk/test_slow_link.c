@@ -1,4 +1,6 @@
 /* A producer behind a link that carries far less than it has to send. */
+#include "sdk/client.h"
+
 #include "unit/sdk/two_brokers.h"
 
 enum { MESSAGES = 48, SIZE = 512 * 1024, SLOW_BYTES = 3 * SIZE, PIECE = 16384 };
@@ -125,9 +127,24 @@ static void sends_that_time_out_before_they_leave_are_never_written(void **state
     assert_in_range(enough - allowed, 0, (MESSAGES - 1) * SIZE); /* only what the sockets had taken */
 }
 
+static void consumers_do_not_share_the_connections_of_sends(void **state)
+{
+    pthread_t link = begin_behind_link("2000");
+    crocket_consumer *consumer = crocket_consumer_new(client, "readers", &err);
+    const struct client_part *of_consumer = (const void *)consumer, *of_producer = (const void *)producer;
+    bool is_shared = of_consumer->core == of_producer->core;
+    crocket_consumer_free(consumer);
+    is_over = true;
+    shutdown(listener, SHUT_RDWR); /* ends the wait for a connection */
+    pthread_join(link, NULL);
+    close(listener);
+    assert_false(is_shared);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {TEST(responses_are_read_beside_a_backlog),
+                                       TEST(consumers_do_not_share_the_connections_of_sends),
                                        TEST(sends_that_time_out_before_they_leave_are_never_written)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
