@@ -15,6 +15,7 @@ from queue import SimpleQueue
 import crocket
 import pytest
 from crocket import Consumer, Message, Producer, aio
+from crocket.delivery import Polled
 
 PATIENCE_S = 60
 
@@ -482,6 +483,16 @@ def test_close_warns_only_of_what_the_program_has_got(topic, caplog, end, is_asy
     run(main())
     assert warnings(caplog) == ["fetched messages come"] * (end == "nothing")
     assert saved(topic) == (end != "nothing")
+
+
+@pytest.mark.parametrize("look_ahead", [iter, lambda batch: next(one for one in batch if one == 8)])
+def test_another_loop_over_a_list_hides_no_unread_message(look_ahead):
+    batch = Polled(list(range(10)))
+    for one in batch:
+        look_ahead(batch)
+        if one == 2:
+            break
+    assert batch.rest() == list(range(2, 10))
 
 
 def test_a_half_read_list_is_warned_of_once(topic, caplog):
