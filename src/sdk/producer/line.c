@@ -12,7 +12,7 @@ enum {
 };
 
 /* The messages of a line that leave together. */
-struct request {
+struct line_request {
     /* Once the request is split, only those messages are counted here that have found no memory for a send. */
     struct submissions submitted;
     struct list node;  /* in line->waiting */
@@ -33,7 +33,7 @@ struct line {
     struct list node;    /* in lines.all */
     struct list turn;    /* in lines.due or lines.blocked, while no request is in flight */
     struct list waiting; /* requests, oldest first */
-    struct request *in_flight;
+    struct line_request *in_flight;
     struct net_timer patience; /* runs while requests wait for a response or for a sequence */
 };
 
@@ -111,7 +111,7 @@ static void end_flight(struct line *l)
 /* ---- splitting ---- */
 
 /* Keeps only the messages from `first` on, for which there is no memory. */
-static void keep_starved(struct request *r, size_t first)
+static void keep_starved(struct line_request *r, size_t first)
 {
     struct submissions *all = &r->submitted;
     all->count -= first;
@@ -122,7 +122,7 @@ static void keep_starved(struct request *r, size_t first)
 
 /* Makes a message in flight the last one of its sequence. The first message of each key gets an attempt, and the others
  * are its followers. Returns false when out of memory. */
-static bool adopt(struct request *r, size_t position)
+static bool adopt(struct line_request *r, size_t position)
 {
     struct attempt *a = attempt_new();
     struct send *s = a ? send_resume(r->as_one.p, &r->items[position], r->first_us) : NULL;
@@ -150,7 +150,7 @@ static bool adopt(struct request *r, size_t position)
 }
 
 /* Sends nothing, and ends no send. The requests behind this one stay in the line. */
-static void split_in_flight(struct request *r)
+static void split_in_flight(struct line_request *r)
 {
     size_t n = 0;
     r->attempts = malloc(r->submitted.count * sizeof(struct attempt *));
@@ -162,12 +162,12 @@ static void split_in_flight(struct request *r)
 
 static void split_late(struct attempt *as_one)
 {
-    struct request *r = LIST_ENTRY(as_one, struct request, as_one);
+    struct line_request *r = LIST_ENTRY(as_one, struct line_request, as_one);
     split_in_flight(r);
     end_flight(r->line);
 }
 
-static void split_waiting(struct request *r)
+static void split_waiting(struct line_request *r)
 {
     size_t n = 0;
     for (; n < r->submitted.count; n++) {
@@ -190,7 +190,7 @@ static void split(struct line *l)
         split_late(&l->in_flight->as_one);
     else
         line_free(l);
-    LIST_POP_EACH(r, &waiting, struct request, node)
+    LIST_POP_EACH(r, &waiting, struct line_request, node)
     {
         split_waiting(r);
     }
@@ -236,7 +236,7 @@ static void limit_wait(struct line *l, const struct server *server)
 
 static void answered(void *arg, const struct rem_command *answer, enum rem_lost lost, const char *why)
 {
-    struct request *r = arg;
+    struct line_request *r = arg;
     struct pack_places places;
     pack_places_read(&places, answer);
     if (r->line) {
@@ -277,7 +277,7 @@ static struct server *server_of(const struct line *l)
 }
 
 /* Returns the state of the first key that is not free. A key that is free stays so, or the line is split. */
-static enum key_state check_keys(struct request *r)
+static enum key_state check_keys(struct line_request *r)
 {
     const struct submissions *all = &r->submitted;
     for (; all->p->sequences.count && r->checked < all->count; r->checked++) {
@@ -288,7 +288,7 @@ static enum key_state check_keys(struct request *r)
     return KEY_FREE;
 }
 
-static void ask(struct line *l, struct request *r, struct server *server)
+static void ask(struct line *l, struct line_request *r, struct server *server)
 {
     crocket_producer *p = l->topic->p;
     const struct route_place *place = &l->topic->route->by_key[l->at];
@@ -316,7 +316,7 @@ static void ask(struct line *l, struct request *r, struct server *server)
 
 static void go(struct line *l)
 {
-    struct request *r = LIST_ENTRY(l->waiting.next, struct request, node);
+    struct line_request *r = LIST_ENTRY(l->waiting.next, struct line_request, node);
     struct server *server = server_of(l);
     enum key_state keys = check_keys(r);
     assert(l->in_flight == NULL);
@@ -378,26 +378,26 @@ static struct line *line_new(crocket_producer *p, struct topic_lines *t, struct 
     return l;
 }
 
-static struct request *request_new(struct line *l)
+static struct line_request *request_new(struct line *l)
 {
-    struct request *r = malloc(sizeof *r + FIRST_CAPACITY * sizeof *r->items);
+    struct line_request *r = malloc(sizeof *r + FIRST_CAPACITY * sizeof *r->items);
     crocket_producer *p = l->topic->p;
     if (r == NULL)
         return NULL;
-    *r = (struct request){.submitted = {.p = p, .items = r->items},
-                          .line = l,
-                          .capacity = FIRST_CAPACITY,
-                          .first_us = core_now_us(p->part.core)};
+    *r = (struct line_request){.submitted = {.p = p, .items = r->items},
+                               .line = l,
+                               .capacity = FIRST_CAPACITY,
+                               .first_us = core_now_us(p->part.core)};
     list_add_tail(&l->waiting, &r->node);
     if (l->in_flight)
         limit_wait(l, l->in_flight->as_one.server);
     return r;
 }
 
-static struct request *grow_last(struct line *l, struct request *r)
+static struct line_request *grow_last(struct line *l, struct line_request *r)
 {
     list_del(&r->node);
-    struct request *larger = realloc(r, sizeof *r + 4 * r->capacity * sizeof *r->items);
+    struct line_request *larger = realloc(r, sizeof *r + 4 * r->capacity * sizeof *r->items);
     if (larger) {
         r = larger;
         r->submitted.items = r->items;
@@ -408,11 +408,11 @@ static struct request *grow_last(struct line *l, struct request *r)
 }
 
 /* Returns the last request of the line, with room for the message; NULL when out of memory. */
-static struct request *collecting(struct line *l, const struct submission *one)
+static struct line_request *collecting(struct line *l, const struct submission *one)
 {
     if (list_empty(&l->waiting))
         return request_new(l);
-    struct request *r = LIST_ENTRY(l->waiting.prev, struct request, node);
+    struct line_request *r = LIST_ENTRY(l->waiting.prev, struct line_request, node);
     if (r->submitted.count == LINE_MESSAGES_MAX || r->bytes + one->bytes > LINE_BYTES_MAX)
         return request_new(l);
     return r->submitted.count < r->capacity ? r : grow_last(l, r);
@@ -436,7 +436,7 @@ bool line_take(crocket_producer *p, struct route *now, const struct submission *
         return false;
     if (l == NULL && (l = line_new(p, t, r, at)) == NULL)
         return false;
-    struct request *request = collecting(l, one);
+    struct line_request *request = collecting(l, one);
     if (request == NULL) {
         split(l);
         return false;
