@@ -18,6 +18,9 @@ enum {
     SEND_PROGRESS = 1 << 11,
 };
 
+/* Header field in a proxy's error: the broker has let the send time out, so that wait was not for a link. */
+#define SEND_WAS_UNANSWERED "wasUnanswered"
+
 /* Header field in a response with a status: failUnconfirmedSends is false, so the application gets that status. */
 #define SEND_KEEPS_STATUS "keepsStatus"
 

@@ -2,6 +2,8 @@
  * no round trip. */
 #include "unit/sdk/simulated_brokers.h"
 
+#include "wire/remoting/send_flags.h"
+
 enum { TOPICS = 5, EACH = 10000 };
 static const char *const topics[TOPICS] = {"T1", "T8", "U8", "T5", "T64"};
 static int got[TOPICS][QUEUES_MAX];
@@ -89,6 +91,42 @@ static void each_message_keeps_its_time_limit(void **state)
     flush();
     assert_int_equal(timed_out, 200);
     end();
+}
+
+static void note_end(void *end, crocket_message *m, const crocket_error *why)
+{
+    *(int *)end = why ? -1 : 1;
+}
+
+/* A proxy's reports keep a send waiting. It gets that time back for a retry, unless the broker has let it time out. */
+static void a_proxy_tells_a_slow_link_from_a_silent_broker(void **state)
+{
+    for (int is_silent = 0; is_silent < 2; is_silent++) {
+        int ended = 0, proxy = 0;
+        begin(1, NULL);
+        sim.next_fault = SILENT_BEFORE;
+        crocket_message *m = numbered("T1", 1, 10);
+        assert_true(crocket_send_async(producer, m, note_end, &ended, NULL));
+        crocket_message_free(m);
+        pass_us(5000);
+        const struct rem_command sent = {.opaque = request.opaque};
+        while (sim.connections[proxy].port != sim.masters[0])
+            proxy++;
+        for (int i = 0; i < 10; i++) {
+            struct rem_frame f;
+            rem_frame_begin(&f, &sim.connections[proxy].out, RESP_SUCCESS);
+            rem_frame_header_end(&f, REM_FLAG_RESPONSE | SEND_PROGRESS, 0, STR_NULL);
+            rem_frame_finish(&f, 0);
+            pass_us(500000);
+        }
+        assert_int_equal(ended, 0);
+        respond(sim.connections[proxy].fd, &sent, RESP_SYSTEM_ERROR,
+                is_silent ? "\"" SEND_WAS_UNANSWERED "\":\"true\"" : "", "");
+        flush();
+        assert_int_equal(ended, is_silent ? -1 : 1);
+        assert_int_equal(sim.requests, is_silent ? 1 : 2);
+        end();
+    }
 }
 
 /* ---- requests in flight, and round trips ---- */
@@ -226,6 +264,7 @@ int main(void)
         cmocka_unit_test(each_message_keeps_its_time_limit),
         cmocka_unit_test(only_a_far_broker_has_several_packs_in_flight),
         cmocka_unit_test(packs_cost_no_round_trip),
+        cmocka_unit_test(a_proxy_tells_a_slow_link_from_a_silent_broker),
         cmocka_unit_test(many_topics_in_turn_share_requests),
         cmocka_unit_test(a_steady_stream_is_packed),
     };

@@ -17,6 +17,7 @@
 #include "serve/backend/forward.h"
 #include "serve/remoting/send_status.h"
 #include "wire/remoting/codes.h"
+#include "wire/remoting/send_flags.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -125,12 +126,15 @@ struct client_request {
 
 static bool ask_next(struct client_request *p);
 
-static void tell(struct client_request *p, int32_t code, const char *text)
+static void tell(struct client_request *p, int32_t code, const char *text, bool has_timed_out)
 {
     struct rem_frame f;
-    if (rem_token_begin(&p->token, &f, code))
-        rem_token_end(&p->token, &f, str_from(text), STR_NULL);
     p->told = true;
+    if (!rem_token_begin(&p->token, &f, code))
+        return;
+    if (has_timed_out && p->producer.flags & SEND_PROGRESS)
+        rem_frame_bool(&f, SEND_WAS_UNANSWERED, true);
+    rem_token_end(&p->token, &f, str_from(text), STR_NULL);
 }
 
 static void answered(void *arg, const struct rem_command *answer, enum rem_lost lost, const char *why)
@@ -148,10 +152,10 @@ static void answered(void *arg, const struct rem_command *answer, enum rem_lost 
         face_pass_response(&p->token, p->producer, answer);
         p->told = true;
     } else if (!p->told && last && p->heard) {
-        tell(p, RESP_SUCCESS, "");
+        tell(p, RESP_SUCCESS, "", false);
     } else if (!p->told && last) {
         snprintf(text, sizeof text, "the proxy got no answer from the broker: %s", why);
-        tell(p, RESP_SYSTEM_ERROR, text);
+        tell(p, RESP_SYSTEM_ERROR, text, lost == REM_TIMED_OUT);
     }
     if (last) {
         buf_free(&p->request.text);
