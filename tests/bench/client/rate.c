@@ -9,6 +9,7 @@
  *      e2e     sends `rate` messages a second and receives them; the latency is from send to receipt
  * keys=1       each message has a key of its own, and a tag
  * shards=N     each has one of so many sharding keys
+ * bodies=FILE  its lines are the bodies, in turn and again from the beginning; not with e2e
  * under=32 size=1024 batch=1 rate=5000 groups=1
  * and the arguments of measure.h, and any setting of the library
  */
@@ -23,9 +24,16 @@
 
 enum { MOST_THREADS = 1000, MOST_GROUPS = 100, MOST_MESSAGES = 1024 };
 
+struct line {
+    char *text;
+    size_t size;
+};
+
 static const char *topic;
 static char *body;
 static size_t size;
+static struct line *lines;
+static size_t line_count;
 static long under, batch, rate, keys, shards;
 static crocket_client *client;
 static crocket_producer *producer;
@@ -53,11 +61,37 @@ static void ended(int64_t begun_ns, const crocket_error *err)
     measure_latency(begun_ns);
 }
 
+static bool read_lines(const char *path)
+{
+    FILE *file = fopen(path, "r");
+    char *text = NULL;
+    size_t capacity = 0, most = 0;
+    if (file == NULL)
+        return false;
+    for (ssize_t n; (n = getline(&text, &capacity, file)) > 0;) {
+        if (line_count == most) {
+            most = 2 * most + 1024;
+            lines = realloc(lines, most * sizeof *lines);
+        }
+        lines[line_count++] = (struct line){strdup(text), (size_t)n - (text[n - 1] == '\n')};
+    }
+    free(text);
+    fclose(file);
+    return line_count > 0;
+}
+
+static struct line next_body(void)
+{
+    static _Thread_local size_t number;
+    return lines ? lines[number++ % line_count] : (struct line){body, size};
+}
+
 static crocket_message *new_message(void)
 {
     static _Thread_local long number;
     char key[32];
-    crocket_message *m = crocket_message_new(topic, body, size);
+    struct line next = next_body();
+    crocket_message *m = crocket_message_new(topic, next.text, next.size);
     if (keys)
         crocket_message_set(m, CROCKET_TAG, "books");
     if (keys || shards) {
@@ -194,7 +228,7 @@ static const struct kind *kind_of(const char *name)
 int main(int argc, char **argv)
 {
     static const char *const own[] = {"topic",  "kind", "under",    "size",    "batch", "rate",   "groups", "keys",
-                                      "shards", "warm", "patience", "seconds", "count", "server", NULL};
+                                      "shards", "warm", "patience", "seconds", "count", "server", "bodies", NULL};
     const crocket_error *err = NULL;
     pthread_t threads[MOST_THREADS + MOST_GROUPS];
     crocket_consumer *consumers[MOST_GROUPS];
@@ -213,6 +247,11 @@ int main(int argc, char **argv)
     shards = atol(argument(argv, "shards", "0"));
     body = malloc(size + sizeof(int64_t));
     memset(body, 'x', size);
+    const char *bodies = argument(argv, "bodies", NULL);
+    if (bodies && !read_lines(bodies)) {
+        fprintf(stderr, "bodies=%s cannot be read, or is empty\n", bodies);
+        return 1;
+    }
     room = under > batch ? under / batch : 1;
     sem_init(&has_room, 0, 0);
     client = crocket_client_new();

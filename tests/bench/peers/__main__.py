@@ -1,6 +1,6 @@
 """Compares Crocket with NATS JetStream, Apache Kafka and Apache RocketMQ, in turns, and prints the tables of docs/performance.md.
 
-Needs Go, a JDK, Maven, iptables and root. Takes about 15 minutes with three replicas, and 12 with one. Messages take up to 10 GB of disk, under
+Needs Go, a JDK, Maven, iptables and root. Takes about 17 minutes with three replicas, and 13 with one. Messages take up to 10 GB of disk, under
 CROCKET_BENCH_DIR (default build/bench); Crocket's cluster reserves 18 GiB more, unless --set makes its log files smaller.
 """
 
@@ -61,7 +61,7 @@ def parse_options() -> argparse.Namespace:
     add("--port", type=int, default=31000, help="the first of 1,000 ports (31000)")
     add("--build-only", action="store_true", help="download and build the servers and clients, into build/bench-peers and build/e2e")
     add("--from", dest="saved", type=Path, metavar="FILE", help="measure nothing: take build/bench-peers-REPLICAS.json of an earlier run")
-    add("--update-manual", action="store_true", help="write the tables into docs/performance.md and README.md")
+    add("--update-manual", action="store_true", help="write the measured works into docs/performance.md and README.md")
     options = parser.parse_args()
     for unknown in sorted({*options.only} - {*WORKS} | {*options.kinds} - {*report.NAMES}):
         parser.error(f'"{unknown}" is not known there')
@@ -69,8 +69,6 @@ def parse_options() -> argparse.Namespace:
     options.backlog_seconds = options.seconds or BACKLOG_SECONDS
     options.seconds = options.seconds or (3 if options.replicas > 1 else 2)
     is_part = not options.amend and (options.only, options.kinds) != (list(WORKS), list(report.NAMES))
-    if is_part and options.update_manual:
-        parser.error("the manual needs a whole run: add --amend to repeat rows of the last one")
     options.file = CHECKOUT / f"build/bench-peers-{options.replicas}{'-part' if is_part else ''}.json"
     if options.amend and not (options.file.exists() and json.loads(options.file.read_text())["settings"] == options.set + options.client):
         parser.error(f"--amend needs a run with the same --set and --client in {options.file}")
@@ -276,7 +274,7 @@ def main() -> None:
         report.update_manual(results, replicas, CHECKOUT)
         missing += report.missing(results, replicas)
     if missing:
-        sys.exit(f"no result: {', '.join(missing)}. Repeat rows with --amend --only WORK,...")
+        sys.exit(f"no result: {', '.join(missing)}. Repeat their works with --only WORK,...")
 
 
 main()

@@ -2,6 +2,7 @@
 
 import contextlib
 import ctypes
+import json
 import socket
 import statistics
 import time
@@ -33,6 +34,12 @@ def isolate() -> None:
 def _expect_isolation() -> None:
     if not _is_isolated:
         raise host.Failure("this work needs namespaces of its own: run it as root")
+
+
+def network_bytes() -> int:
+    """Returns what all clients and servers have sent so far, with the headers of the packets."""
+    _expect_isolation()
+    return int(json.loads(host.run(["ip", "-json", "-statistics", "link", "show", "lo"]))[0]["stats64"]["tx"]["bytes"])
 
 
 def round_trip_ms() -> float:

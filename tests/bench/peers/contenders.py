@@ -5,6 +5,8 @@ from collections.abc import Callable
 from dataclasses import dataclass
 from pathlib import Path
 
+import cloud
+import events
 import host
 import page_cache
 import works
@@ -49,7 +51,12 @@ class Contender:
             time.sleep(seconds / 3)
             return {"wakeups": host.wakeups_per_second(self.system.processes, seconds * 2 / 3)}
         read_before = host.read_bytes(self.system.processes)
-        figures = self.load(work, linger, seconds) if self.client else self.generate(work, seconds)
+        if work.events:
+            figures = self.load_counting_bytes(work, linger, seconds)
+        elif self.client:
+            figures = self.load(work, linger, seconds)
+        else:
+            figures = self.generate(work, seconds)
         self.system.check()
         self.system.last_used = time.monotonic()
         if not work.reads:
@@ -75,6 +82,7 @@ class Contender:
         arguments = {
             **(self.arguments or self.system.address)(),
             **work.arguments,
+            **({"bodies": events.file_of(work.events, setup.folder)} if work.events else {}),
             **works.limits(work, seconds, setup.replicas, setup.backlog),
             **({} if linger is None else {"linger": linger}),
             **({"autoBatch": "false"} if work is REQUESTS else {}),
@@ -89,6 +97,19 @@ class Contender:
         if work.reads and is_short and figures["messages"] >= setup.backlog * work.groups:
             raise host.Failure("the backlog ran out during the measurement: choose a larger --backlog")
         return figures
+
+    def load_counting_bytes(self, work: Work, linger: int | None, seconds: float) -> Figures:
+        """Divides by the broker's count of messages, because the client's lacks those that were in flight when its time ended."""
+
+        def totals() -> Figures:
+            return {"written": host.written_bytes(self.system.processes), "network": cloud.network_bytes()}
+
+        earlier, before = self.system.count(), totals()
+        figures = self.load(work, linger, seconds)
+        stored = self.system.count() - earlier
+        if stored < figures["messages"]:
+            raise host.Failure(f"{figures['messages']:,} messages were acknowledged, but the topic has only {stored:,}")
+        return {**figures, **{name: (total - before[name]) / stored for name, total in totals().items()}}
 
     def generate(self, work: Work, seconds: float) -> Figures:
         assert isinstance(self.system, Remoting)
@@ -113,18 +134,21 @@ def comparisons(setup: Setup) -> list[list[Contender]]:
     crocket, jetstream, kafka = Crocket(setup), JetStream(setup), Kafka(setup)
     libcrocket = Program(setup.programs / "rate")
     unlimited = (works.WINDOW, works.SMALL, works.KEYS, works.SHARDS)
-    tuned = Contender("kafka-tuned", kafka, kafka.client, unlimited, warm_seconds=4, arguments=lambda: {**kafka.address(), "batch.size": 256 << 10})
+    large = {"batch.size": 256 << 10}
+    tuned = Contender("kafka-tuned", kafka, kafka.client, unlimited, warm_seconds=4, arguments=lambda: {**kafka.address(), **large})
+    zstd = Contender("kafka-zstd", kafka, kafka.client, works.EVENTS, warm_seconds=20, arguments=lambda: {**kafka.address(), **large, "zstd": 1})
     default = Contender("default", DefaultCrocket(setup), libcrocket, (works.WINDOW, MANY))
     if setup.replicas == 1:
         common: tuple[Work, ...] = (START, ONE, MANY, BATCH, SYNC, BACKLOG)
         peers = [
-            Contender("crocket", crocket, libcrocket, (*common, *unlimited)),
+            Contender("crocket", crocket, libcrocket, (*common, *unlimited, *works.EVENTS)),
             default,
             Contender("python", crocket, python_client(setup, "crocket_rate.py"), (works.PRODUCE, STREAM, BACKLOG, LOOP, HANDLER)),
             Contender("jetstream", jetstream, jetstream.client, common),
             Contender("nats-py", jetstream, python_client(setup, "nats_rate.py"), (STREAM, BACKLOG)),
             Contender("kafka", kafka, kafka.client, (*common, *unlimited), warm_seconds=90),
             tuned,
+            zstd,
             Contender("confluent-kafka", kafka, python_client(setup, "kafka_rate.py"), (works.PRODUCE, STREAM, BACKLOG, LOOP, HANDLER), warm_seconds=4),
         ]
         java = [
@@ -136,7 +160,7 @@ def comparisons(setup: Setup) -> list[list[Contender]]:
     java_clients = Jvm([*setup.rocketmq_jvm(setup.programs / "rocketmq"), "crocket.e2e.RocketMQRate"], setup.folder / "java-client.log")
     return [
         [
-            Contender("crocket", crocket, libcrocket, (*common, *unlimited, REQUESTS)),
+            Contender("crocket", crocket, libcrocket, (*common, *unlimited, *works.EVENTS, REQUESTS)),
             default,
             Contender("grpc", crocket, Program(setup.programs / "grpc_rate"), (REQUESTS,), arguments=crocket.grpc_address),
             Contender("java-client", crocket, java_clients, (ONE, MANY, BACKLOG), warm_seconds=45),
@@ -147,6 +171,7 @@ def comparisons(setup: Setup) -> list[list[Contender]]:
             Contender("jetstream", jetstream, jetstream.client, common),
             Contender("kafka", kafka, kafka.client, (*common, *unlimited), warm_seconds=180),
             tuned,
+            zstd,
         ]
     ]
 

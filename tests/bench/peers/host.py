@@ -108,6 +108,11 @@ def read_bytes(processes: Iterable[Process]) -> int:
     return sum(_status(Path(f"/proc/{process.pid}/io"), "read_bytes") for process in processes)
 
 
+def written_bytes(processes: Iterable[Process]) -> int:
+    """Returns what they have given the kernel to write to the disk, whether or not it is there yet."""
+    return sum(_status(Path(f"/proc/{process.pid}/io"), "write_bytes") for process in processes)
+
+
 @contextlib.contextmanager
 def profile(file: Path) -> Iterator[None]:
     """Samples all cores, so that servers, client and kernel can be compared."""

@@ -1,22 +1,22 @@
 """From measurements to the tables of docs/performance.md and README.md. A ratio is always that of the two figures as they are printed."""
 
-import functools
 import itertools
 import math
 import re
 import statistics
-from collections.abc import Callable, Iterable, Mapping, Sequence
+from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
-from works import CONSUMING, INTERLEAVED, SENDING, WORKS, Stage, Work
+from works import CONSUMING, EVENTS, INTERLEAVED, SENDING, WORKS, Stage, Work
 
 Measurement = dict[str, Any]  # contender, work, linger, and figures
 Rows = Mapping[str, Sequence[str]]  # the contenders of each work
 
 BOTH = ("crocket", "kafka")
 PYTHON = ("python", "confluent-kafka")
+JSON = {work.name: ("crocket", "kafka-zstd") for work in EVENTS}
 # What the manual shows, and so what a run measures without --all; by replicas.
 MANUAL: dict[int, Rows] = {
     3: {
@@ -24,6 +24,7 @@ MANUAL: dict[int, Rows] = {
         "many": (*BOTH, "jetstream", "java-client", "java-batch", "default"),
         "backlog": (*BOTH, "java-client"),
         **dict.fromkeys(("small", "keys", "shards", "far", "e2e", "disk", "pop", "far-pop"), BOTH),
+        **JSON,
     },
     1: {
         "start": (*BOTH, "jetstream", "rocketmq"),
@@ -34,6 +35,7 @@ MANUAL: dict[int, Rows] = {
         "stream": PYTHON,
         "backlog": PYTHON,
         **{work.name: (*BOTH, "rocketmq") for work in INTERLEAVED},
+        **JSON,
     },
 }
 # The rows of README.md: what it says, the replicas, the work, and the contenders of Crocket and of the other broker.
@@ -51,6 +53,7 @@ NAMES = {
     "jetstream": "JetStream",
     "kafka": "Kafka",
     "kafka-tuned": "Kafka, large batches",
+    "kafka-zstd": "Kafka, zstd and large batches",
     "rocketmq": "RocketMQ",
     "default": "Crocket, default `SYNC_FLUSH`",
     "secure": "Crocket, TLS and users",
@@ -71,7 +74,11 @@ CLIENTS = {
     "python": "Python",
     **{name: NAMES[name].removeprefix("Crocket, ") for name in ("java-client", "java-batch", "java-sdk")},
 }
-RIVALS = {**dict.fromkeys(CLIENTS, ("jetstream", "kafka", "kafka-tuned")), "generator": ("rocketmq",), "python": ("nats-py", "confluent-kafka")}
+RIVALS = {
+    **dict.fromkeys(CLIENTS, ("jetstream", "kafka", "kafka-tuned", "kafka-zstd")),
+    "generator": ("rocketmq",),
+    "python": ("nats-py", "confluent-kafka"),
+}
 UNITS = {
     "rate": "messages/s",
     "p50": "latency p50, ms",
@@ -81,6 +88,8 @@ UNITS = {
     "read": "read from disk",
     "reads": "reads per message",
     "bytes": "bytes per message",
+    "written": "disk bytes",
+    "network": "network bytes",
     "wakeups": "wake-ups/s",
     "start": "first acknowledged send, ms",
     "memory": "idle memory, MiB",
@@ -167,7 +176,7 @@ def label(work: str, figure: str) -> str:
 
 def rivals(ours: str, work: str) -> Sequence[str]:
     """RocketMQ is timed with crocket bench. In the other works it stands beside all the rest."""
-    is_timed = WORKS[work] in (*SENDING, *CONSUMING)
+    is_timed = WORKS[work] in (*SENDING, *EVENTS, *CONSUMING)
     return RIVALS[ours] if is_timed else (*RIVALS[ours], "rocketmq")
 
 
@@ -184,6 +193,8 @@ def compared_figures(work: str) -> Sequence[str]:
     """The rate of e2e is given, not measured. A backlog has no latency, and that of a default window only tells how large it is."""
     if work == "e2e":
         return ("p99", "servers")
+    if WORKS[work].events:
+        return ("rate", "servers", "written", "network")
     has_latency = WORKS[work].stage is Stage.SENDING and WORKS[work].arguments.get("under")
     return ("rate", "p99", "servers") if has_latency else ("rate", "servers")
 
@@ -240,10 +251,12 @@ def with_contenders(rows: Rows, is_wanted: Callable[[str], bool]) -> Rows:
 
 def tables(results: Results, replicas: int, rows: Rows) -> list[str]:
     timed = ("rate", "p50", "p99", "servers", "client", "failed")
+    counted = ("rate", "servers", "client", "written", "network", "failed")
     if replicas > 1:
         found = [
             by_contender(results, "sending", rows, SENDING, timed),
             by_contender(results, "consuming", rows, CONSUMING, ("rate", "servers", "client", "read", "failed")),
+            by_contender(results, "events, three replicas", rows, EVENTS, counted),
             by_figure(results, "idle cluster", rows, "idle", ("wakeups",)),
             behind(results, "with three replicas"),
         ]
@@ -252,6 +265,7 @@ def tables(results: Results, replicas: int, rows: Rows) -> list[str]:
         found = [
             by_contender(results, "one server", with_contenders(rows, lambda one: one not in python), works, timed),
             by_contender(results, "from Python", with_contenders(rows, lambda one: one in python), works, ("rate", "servers", "client", "failed")),
+            by_contender(results, "events, one server", rows, EVENTS, counted),
             by_figure(results, "empty server", rows, "start", ("start", "memory")),
             by_contender(results, "share of the messages", rows, INTERLEAVED, ("rate", "reads", "bytes")),
             behind(results, "with one server"),
@@ -259,10 +273,10 @@ def tables(results: Results, replicas: int, rows: Rows) -> list[str]:
     return list(filter(has_rows, found))
 
 
-def with_headlines(text: str, results: Results, replicas: int) -> str:
+def with_headlines(text: str, results: Results, replicas: int, works: Collection[str]) -> str:
     """The table of README.md has rows of both runs, so each replaces only its own."""
     for title, its_replicas, work, ours, theirs in HEADLINES:
-        if its_replicas == replicas:
+        if its_replicas == replicas and work in works:
             broker = NAMES[theirs].split(",")[0]  # the title says how it is tuned
             row = " | ".join([title, str(replicas), results.figure(ours, work, "rate"), f"{broker}: {results.figure(theirs, work, 'rate')}"])
             text, count = re.subn(rf"^\| {re.escape(title)} \|.*", f"| {row} |", text, flags=re.MULTILINE)
@@ -272,22 +286,44 @@ def with_headlines(text: str, results: Results, replicas: int) -> str:
 
 
 def missing(results: Results, replicas: int) -> list[str]:
-    return [f"{one} {work}" for work, contenders in MANUAL[replicas].items() for one in contenders if not results.of(one, work)]
+    """Returns the rows that the manual needs of the works that were begun."""
+    begun = {work: contenders for work, contenders in MANUAL[replicas].items() if any(results.of(one, work) for one in contenders)}
+    return [f"{one} {work}" for work, contenders in begun.items() for one in contenders if not results.of(one, work)]
 
 
-def replace_table(text: str, new: str) -> str:
-    """Replaces the table that has the same first heading."""
+def rows_of(lines: Iterable[str], work: str) -> list[str]:
+    """Returns the lines of a table that are about that work."""
+    titles = {title(work, ours) for ours in CLIENTS for title in (block_title, full_title)}
+    if work == "start":
+        titles |= {UNITS["start"], UNITS["memory"]}
+    return [line for line in lines if line.split("|")[1].strip() in map(capital, titles)]
+
+
+def replace_table(text: str, new: str, works: Collection[str] = WORKS) -> str:
+    """Replaces the rows of these works in the table that has the same first heading."""
+
+    def merged(old: re.Match[str]) -> str:
+        head, rule, *fresh = new.splitlines(keepends=True)
+        kept = old[0].splitlines(keepends=True)[2:]
+        rows = [row for work in WORKS for row in rows_of(fresh if work in works else kept, work)]
+        return "".join([head, rule, *(rows or [f"| Nowhere | {NONE} | {NONE} |\n"])])  # only a table of behind() can be empty
+
     first = new[: new.index("|", 1) + 1]
-    changed, count = re.subn(rf"^{re.escape(first)}.*\n\|---.*\n(\|.*\n)*", lambda _: new, text, flags=re.MULTILINE)
+    changed, count = re.subn(rf"^{re.escape(first)}.*\n\|---.*\n(\|.*\n)*", merged, text, flags=re.MULTILINE)
     if count != 1:
         raise SystemExit(f'{count} tables begin with "{first}", not one')
     return changed
 
 
 def update_manual(results: Results, replicas: int, checkout: Path) -> None:
+    """Replaces the works that have all their rows, since only figures of one run can be compared. The other works stay."""
+    works = [work for work, contenders in MANUAL[replicas].items() if all(results.of(one, work) for one in contenders)]
     page, readme = checkout / "docs/performance.md", checkout / "README.md"
-    page.write_text(functools.reduce(replace_table, tables(results, replicas, MANUAL[replicas]), page.read_text()))
-    readme.write_text(with_headlines(readme.read_text(), results, replicas))
+    text = page.read_text()
+    for new in tables(results, replicas, MANUAL[replicas]):
+        text = replace_table(text, new, works)
+    page.write_text(text)
+    readme.write_text(with_headlines(readme.read_text(), results, replicas, works))
 
 
 # Work, figure, ours, theirs, and how many times better ours is to be. None: the figure itself is to be at most that.
@@ -311,6 +347,8 @@ AIMS: dict[int, list[tuple[str, str, str, str | None, float]]] = {
         ("batch", "rate", "crocket", "jetstream", 3.5),
         ("batch", "rate", "crocket", "kafka", 3),
         ("requests", "servers", "grpc", "crocket", 1 / 2),
+        ("json", "rate", "crocket", "kafka-zstd", 1),
+        *((work, "written", "crocket", "kafka-zstd", 0.87) for work in JSON),
         ("idle", "wakeups", "crocket", None, 300),
     ],
     1: [
@@ -320,6 +358,7 @@ AIMS: dict[int, list[tuple[str, str, str, str | None, float]]] = {
         *((work, "rate", "crocket", "jetstream", 3) for work in ("many", "batch", "sync")),
         *((work, "p99", "crocket", peer, 1) for work in ("one", "many", "sync") for peer in ("jetstream", "kafka")),
         *((work, "servers", "crocket", peer, 2) for work in ("many", "batch") for peer in ("jetstream", "kafka")),
+        *((work, "written", "crocket", "kafka-zstd", 0.87) for work in JSON),
         ("start", "memory", "crocket", None, 4),
     ],
 }

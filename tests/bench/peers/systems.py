@@ -64,6 +64,10 @@ class System:
         """Returns what a client needs to connect."""
         raise NotImplementedError
 
+    def count(self) -> int:
+        """Returns how many messages the current topic has."""
+        raise NotImplementedError
+
     def spawn(self, words: Iterable[object], ports: Iterable[int]) -> None:
         for port in ports:
             if host.listens(port):
@@ -160,6 +164,10 @@ class Remoting(System):
 
     def address(self) -> Arguments:
         return {"namesrvAddr": self.namesrv}
+
+    def count(self) -> int:
+        status = json.loads(self.tool("admin", "topicStatus", "-t", self.topic, "--json"))
+        return sum(queue["maxOffset"] for queue in status["queues"])
 
     def configure(self, name: str, value: object) -> None:
         self.tool("admin", "updateBrokerConfig", "-c", "DefaultCluster", "-k", name, "-v", value)
@@ -374,6 +382,9 @@ class Kafka(System):
 
     def address(self) -> Arguments:
         return {"address": ",".join(f"127.0.0.1:{port}" for port in self.ports)}
+
+    def count(self) -> int:
+        return int(json.loads(self.client.call({**self.address(), "kind": "count", "topic": self.topic}))["messages"])
 
     def delete_messages(self) -> None:
         self.client.call({**self.address(), "kind": "delete"})

@@ -1,20 +1,26 @@
 """Is run by tests/unit/tools/bench_tables.sh."""
 
+import json
 import re
 import shutil
 import tempfile
 import unittest
+from compression import zstd
 from pathlib import Path
+from unittest import mock
 
 import clients
 import cloud
 import contenders
+import events
+import host
 import report
 import systems
 import works
 
 CHECKOUT = Path(__file__).resolve().parents[3]
-BLOCKS = {"Sending": 3, "Consuming": 3, "One server": 1, "From Python": 1, "Share of the messages": 1}  # tables, and their replicas
+# The tables, and their replicas.
+BLOCKS = {"Sending": 3, "Consuming": 3, "Events, three replicas": 3, "One server": 1, "From Python": 1, "Events, one server": 1, "Share of the messages": 1}
 
 
 def runs(contender, work, figure, values, linger=None):
@@ -72,12 +78,43 @@ class Measuring(unittest.TestCase):
             groups = [*contenders.comparisons(setup_of(replicas)), contenders.on_counted_disk(setup_of(replicas))]
             possible = [runs(one.name, work.name, "rate", [1])[0] for group in groups for one in group for work in one.works]
             self.assertEqual(report.missing(report.Results(possible), replicas), [])
-            self.assertIn("kafka window", report.missing(report.Results([]), replicas))
+            self.assertIn("kafka window", report.missing(report.Results(runs("crocket", "window", "rate", [1])), replicas))
 
     def test_a_repeated_row_replaces_only_its_own_runs(self):
         kept = runs("crocket", "far", "rate", [1]) + runs("kafka", "many", "rate", [2], 5)
         new = runs("kafka", "far", "rate", [3], 0)
         self.assertEqual(report.amended(kept + runs("kafka", "far", "rate", [4, 5], 5), new), kept + new)
+
+
+class Events(unittest.TestCase):
+    def lines_of(self, work):
+        with tempfile.TemporaryDirectory() as folder:
+            return events.file_of(work.events, Path(folder), 200_000).read_bytes().splitlines()
+
+    def test_they_are_unique_json_of_their_size_and_the_same_in_each_run(self):
+        for work in works.EVENTS:
+            lines = self.lines_of(work)
+            self.assertEqual(lines, self.lines_of(work))
+            self.assertEqual(len({json.loads(line)["eventId"] for line in lines}), len(lines))
+            self.assertAlmostEqual(sum(map(len, lines)) / len(lines) / work.size, 1, delta=0.05)
+
+    def test_a_batch_shrinks_to_about_a_fifth(self):
+        for work in works.EVENTS:
+            batch = b"".join(self.lines_of(work))
+            self.assertAlmostEqual(len(zstd.compress(batch, 1)) / len(batch), 0.22, delta=0.05)
+
+    def counted(self, acknowledged):
+        one = contenders.comparisons(setup_of(3))[0][0]
+        one.load = lambda *_: {"messages": acknowledged}
+        one.system.count = iter([8, 108]).__next__
+        with mock.patch("host.written_bytes", side_effect=[1000, 6000]), mock.patch("cloud.network_bytes", side_effect=[500, 7500]):
+            return one.load_counting_bytes(works.EVENTS[0], None, 1)
+
+    def test_bytes_are_divided_by_all_that_the_broker_has_stored(self):
+        self.assertEqual(self.counted(60), {"messages": 60, "written": 50, "network": 70})
+
+    def test_a_broker_that_lacks_messages_has_no_result(self):
+        self.assertRaises(host.Failure, self.counted, 101)
 
 
 class Ratios(unittest.TestCase):
@@ -178,6 +215,12 @@ class Manual(unittest.TestCase):
                 if not table.startswith("| With "):  # these have as many rows as there is to say
                     self.assertEqual(lines, text.count("\n"), table)
 
+    def test_a_run_without_results_changes_no_table(self):
+        text = (self.checkout / "docs/performance.md").read_text()
+        for replicas, rows in report.MANUAL.items():
+            for table in report.tables(report.Results([]), replicas, rows):
+                self.assertEqual(report.replace_table(text, table, ()), text)
+
     def test_headings_begin_with_a_capital_and_no_cell_is_empty(self):
         for head, *rows in tables_of(self.checkout / "docs/performance.md").values():
             self.assertTrue(all(cell and not cell[0].islower() for cell in head), head)
@@ -197,6 +240,18 @@ class UpdatedManual(Manual):
             pairs = [(one, work) for work in rows for one in rows[work]]
             figures = [{**runs(*pair, "failed", [0])[0], **dict.fromkeys(report.UNITS, 100 * replicas + i)} for i, pair in enumerate(pairs)]
             report.update_manual(report.Results(figures), replicas, self.checkout)
+
+    def test_a_partial_run_changes_only_the_works_that_it_has_whole(self):
+        files = [self.checkout / "README.md", self.checkout / "docs/performance.md"]
+        before = [line for file in files for line in file.read_text().splitlines()]
+        shards = runs("crocket", "shards", "rate", [2]) + runs("kafka", "shards", "rate", [1], 5)
+        report.update_manual(report.Results(shards + runs("crocket", "window", "rate", [7])), 3, self.checkout)
+        after = [line for file in files for line in file.read_text().splitlines()]
+        self.assertEqual(
+            [line for line in after if line not in before],
+            ["| 100 B, sharding keys | **Crocket** | 2.00 | - | - | - | - | - |", "| 100 B, sharding keys | Kafka | 1.00 (2.0x) | - | - | - | - | - |"],
+        )
+        self.assertEqual({line.split("|")[1] for line in before if line not in after}, {" 100 B, sharding keys "})
 
 
 unittest.main()

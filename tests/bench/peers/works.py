@@ -38,6 +38,7 @@ class Work:
     groups: int = 1
     round_trip_ms: float = 0
     topics: tuple[int, ...] = ()  # which of TOPIC_SHARES are read
+    events: str = ""  # which of events.KINDS are the bodies
 
     @property
     def size(self) -> int:
@@ -71,6 +72,12 @@ SMALL = Work("small", "100 B", {**UNLIMITED, "size": 100}, lingers=(5,))
 KEYS = Work("keys", "100 B, key and tag", {**SMALL.arguments, "keys": 1}, lingers=(5,))
 SHARDS = Work("shards", "100 B, sharding keys", {**SMALL.arguments, "shards": 10_000}, lingers=(5,))
 
+# A compressed batch holds thousands of events, and Kafka's default of 5 ms would end it before it is full.
+EVENTS = (
+    Work("json", "JSON, 200 B", {**UNLIMITED, "size": 200}, lingers=(50,), events="clicks"),
+    Work("json-1k", "JSON, 1 KiB", {**UNLIMITED, "size": 1024}, lingers=(50,), events="orders"),
+)
+
 FILL = Work("fill", "writing the backlog", BATCH.arguments, BATCH.generator, lingers=(5,))
 BACKLOG = Work("backlog", "backlog", {"kind": "receive"}, ("consume", "--connections", "4"), stage=Stage.MEMORY)
 LOOP = Work("loop", "loop", {"kind": "loop"}, stage=Stage.MEMORY)
@@ -88,7 +95,7 @@ INTERLEAVED = (
 
 SENDING = (WINDOW, SMALL, KEYS, SHARDS, MANY, FAR, REQUESTS, BATCH, ONE, E2E, SYNC, PRODUCE, STREAM)
 CONSUMING = (BACKLOG, DISK, LOOP, HANDLER, GROUPS, POP, FAR_POP)
-WORKS = {work.name: work for work in (START, IDLE, *SENDING, *CONSUMING, *INTERLEAVED)}
+WORKS = {work.name: work for work in (START, IDLE, *SENDING, *EVENTS, *CONSUMING, *INTERLEAVED)}
 
 
 def limits(work: Work, seconds: float, replicas: int, backlog: int) -> Arguments:

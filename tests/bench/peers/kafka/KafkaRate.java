@@ -1,8 +1,12 @@
 package crocket.e2e;
 
+import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Properties;
@@ -18,20 +22,23 @@ import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.AlterConfigOp;
 import org.apache.kafka.clients.admin.ConfigEntry;
 import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.clients.admin.OffsetSpec;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.ConsumerRecords;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.consumer.KafkaShareConsumer;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
 
 /**
  * How fast one client of Apache Kafka sends or receives: the same as tests/bench/client/rate.c does with libcrocket. More arguments:
- * address=HOST:PORT,... linger=MS batch.size=BYTES. kind=create makes the topic with streams=8 partitions, replicas=1 and flush=sync or async as soon as the
- * brokers can, and sends a message to each partition. kind=delete deletes all topics. kind=load only loads the classes, so that
+ * address=HOST:PORT,... linger=MS batch.size=BYTES zstd=LEVEL. kind=create makes the topic with streams=8 partitions, replicas=1 and
+ * flush=sync or async as soon as the brokers can, and sends a message to each partition. kind=count says how many messages the topic
+ * has. kind=delete deletes all topics. kind=load only loads the classes, so that
  * the start of a broker is measured without that of its client. kind=write and kind=read are those of tests/bench/client/interleaved.c.
  */
 public final class KafkaRate {
@@ -46,6 +53,7 @@ public final class KafkaRate {
         Rate.serve(args, arguments -> switch (arguments.text("kind", "sync")) {
             case "load" -> load();
             case "create" -> create(arguments);
+            case "count" -> count(arguments);
             case "delete" -> delete(arguments);
             case "receive" -> receive(arguments);
             case "pop" -> share(arguments);
@@ -102,6 +110,17 @@ public final class KafkaRate {
         return "{}";
     }
 
+    private static String count(Arguments arguments) throws Exception {
+        String topic = arguments.text("topic");
+        try (Admin admin = Admin.create(impatient(arguments))) {
+            Map<TopicPartition, OffsetSpec> ends = new HashMap<>();
+            for (var partition : admin.describeTopics(List.of(topic)).allTopicNames().get().get(topic).partitions()) {
+                ends.put(new TopicPartition(topic, partition.partition()), OffsetSpec.latest());
+            }
+            return "{\"messages\":" + admin.listOffsets(ends).all().get().values().stream().mapToLong(end -> end.offset()).sum() + "}";
+        }
+    }
+
     private static String delete(Arguments arguments) throws Exception {
         try (Admin admin = Admin.create(impatient(arguments))) {
             admin.deleteTopics(admin.listTopics().names().get()).all().get();
@@ -123,10 +142,15 @@ public final class KafkaRate {
         return record;
     }
 
-    private static Function<byte[], ProducerRecord<byte[], byte[]>> records(Arguments arguments) {
+    private static Function<byte[], ProducerRecord<byte[], byte[]>> records(Arguments arguments) throws IOException {
         String topic = arguments.text("topic");
         int shards = arguments.number("shards", 0);
         AtomicLong number = new AtomicLong();
+        if (!arguments.text("bodies", "").isEmpty()) {
+            byte[][] lines = Files.readAllLines(Path.of(arguments.text("bodies"))).stream()
+                .map(line -> line.getBytes(StandardCharsets.UTF_8)).toArray(byte[][]::new);
+            return _ -> new ProducerRecord<>(topic, lines[(int) (number.getAndIncrement() % lines.length)]);
+        }
         if (shards > 0) {
             return body -> new ProducerRecord<>(topic, key(number.getAndIncrement() % shards), body);
         }
@@ -174,6 +198,10 @@ public final class KafkaRate {
             settings.put("batch.size", BATCH_HEAD + batch * (arguments.number("size", 1024) + RECORD_HEAD));
         } else if (arguments.number("batch.size", 0) > 0) {
             settings.put("batch.size", arguments.number("batch.size"));
+        }
+        if (arguments.number("zstd", 0) > 0) {
+            settings.put("compression.type", "zstd");
+            settings.put("compression.zstd.level", arguments.number("zstd"));
         }
         settings.put("partitioner.ignore.keys", arguments.number("keys", 0) > 0); // in Crocket only a sharding key chooses the queue
         settings.put("linger.ms", arguments.text("linger", "0"));
