@@ -14,6 +14,7 @@
 #include "base/map.h"
 #include "base/minmax.h"
 #include "model/client_library.h"
+#include "net/arrival.h"
 #include "net/lookup.h"
 #include "net/rounds.h"
 #include "os/clock.h"
@@ -29,13 +30,14 @@ enum {
     CONNECT_MS = 2000,
     IDLE_MS = 120000,
     PAUSE_MS = 10000,
+    ARRIVING_LOOK_MS = 1000,
 };
 
 /* A call that waits for its answer. */
 struct pending {
     struct list node;
     struct net_timer timer;
-    int32_t opaque;
+    int32_t opaque, code;
     rem_done_fn done;
     void *arg;
     struct rem_calls *calls;
@@ -95,6 +97,15 @@ static void finish_call(struct net_loop *loop, struct pending *p, const struct r
     free(p);
 }
 
+/* Returns whether the call outlasts its timeout while a frame arrives, which is its response or holds that up. To give
+ * it up would discard popped messages or a receipt handle, or, for a heartbeat, close a connection that works. */
+static bool waits_behind_frames(int32_t code)
+{
+    return code == REQ_POP_MESSAGE || code == REQ_NOTIFICATION || code == REQ_CHANGE_MESSAGE_INVISIBLETIME ||
+           code == REQ_ACK_MESSAGE || code == REQ_BATCH_ACK_MESSAGE || code == REQ_CONSUMER_SEND_MSG_BACK ||
+           code == REQ_HEART_BEAT;
+}
+
 static void timed_out(struct net_loop *loop, struct net_timer *t)
 {
     struct pending *p = LIST_ENTRY(t, struct pending, timer);
@@ -102,6 +113,10 @@ static void timed_out(struct net_loop *loop, struct net_timer *t)
     int64_t left = rem_stall_end_ms(p->stall, &progress->link) - net_loop_now_ms(loop);
     if (left > 0) {
         net_timer_set(loop, t, left);
+        return;
+    }
+    if (waits_behind_frames(p->code) && net_frame_is_arriving(p->calls->conn, PAUSE_MS)) {
+        net_timer_set(loop, t, ARRIVING_LOOK_MS);
         return;
     }
     /* Otherwise the broker would store the message when it reads again, long after its sender has given up. */
@@ -260,6 +275,7 @@ void rem_call_send(struct rem_call *call, struct str body, int64_t timeout_ms, r
         return;
     }
     p->opaque = call->opaque;
+    p->code = call->code;
     p->done = done;
     p->arg = arg;
     p->calls = calls;

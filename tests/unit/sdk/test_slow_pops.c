@@ -173,11 +173,17 @@ static void small_tasks_come_together(void **state)
     assert_true(broker.largest_pop > 1);
 }
 
+static void a_renewal_waits_behind_a_large_response(void **state)
+{
+    work(1 << 20);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(large_tasks_come_one_by_one_and_count_from_their_pop),
         cmocka_unit_test(small_tasks_come_together),
+        cmocka_unit_test(a_renewal_waits_behind_a_large_response),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
