@@ -125,7 +125,7 @@ if not RABBITMQ.exists():
 ours = System("Crocket", f"crocket://{NAMES}", servers.start("crocket", "server --data data").pid)
 theirs = System("RabbitMQ", "amqp://guest:guest@127.0.0.1:5672", start_rabbitmq())
 for system in (ours, theirs):
-    system.measure_rate(TASKS // 4)  # warms up
+    system.measure_rate(TASKS // 5)  # warms up
 for _ in range(ROUNDS):
     for system in (ours, theirs):
         system.measure()
