@@ -47,7 +47,7 @@ static void subcommands_commands_and_options_are_offered(void **state)
     assert_string_equal(complete("crocket se"), "server\trun\nsend\tsend\n");
     assert_string_equal(complete("crocket admin topicSt"), "topicStatus\tshow the offsets of a topic's queues\n");
     assert_string_equal(complete("mqadmin topicSt"), "topicStatus\tshow the offsets of a topic's queues\n");
-    assert_string_equal(complete("crocket help ta"), "tail\tprint\n");
+    assert_string_equal(complete("crocket help ta"), "tail\tprint\ntask-queues\tpage of the manual\n");
     assert_string_equal(complete("crocket help glo"), "glossary\tpage of the manual\n");
     assert_string_equal(complete("crocket glo"), "");
     assert_string_equal(complete("crocket tail T --from-b"), "--from-beginning\tstart with the oldest message\n");
