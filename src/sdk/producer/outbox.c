@@ -26,7 +26,7 @@ static bool deal_by_key(const struct sheet *sheet, const struct submission *one,
         order_starve(p, one->generation);
         return false;
     }
-    send_start(s);
+    send_enter(s);
     return true;
 }
 
