@@ -132,9 +132,9 @@ CASES = {
     "libcrocket-poll": Case(library_consuming("poll"), needs_library=True),
     "libcrocket-pop": Case(library_consuming("consume", "popConsumer=true"), needs_library=True),
     "python-send": Case(partial(library_sending, in_python=True), 1024, needs_library=True),
-    "python-consume": Case(library_consuming("consume", in_python=True), 1024, needs_library=True),
-    "python-poll": Case(library_consuming("poll", in_python=True), 1024, needs_library=True),
-    "python-loop": Case(library_consuming("loop", in_python=True), 1024, needs_library=True),
+    "python-consume": Case(library_consuming("consume", in_python=True), 8192, needs_library=True),
+    "python-poll": Case(library_consuming("poll", in_python=True), 8192, needs_library=True),
+    "python-loop": Case(library_consuming("loop", in_python=True), 8192, needs_library=True),
     "tls-send": Case(partial(library_sending, tls=True), needs_library=True),
 }
 
