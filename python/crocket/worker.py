@@ -92,6 +92,13 @@ class Worker(Consumer):
             if signal.getsignal(signal.SIGTERM) is stop:
                 signal.signal(signal.SIGTERM, signal.SIG_DFL)
 
+    def fileno(self) -> int:
+        """Return a descriptor for select() and event loops, until the worker is closed.
+
+        It is readable when poll(timeout=0) may return messages, and until that has returned none.
+        """
+        return int(self._consumer.call(lib.crocket_poll_fd))
+
     def release(self, message: Message) -> None:
         """Give a message back to the group without spending an attempt. The first result stands."""
         with suppress(Error):  # it is closed, which has given the message back
