@@ -25,7 +25,7 @@ class Case(Kind):
 
     def send_and_cancel(self, body):
         message = self.send(body, Must.NOTHING, seconds=0, at_ms=self.later_ms(0.8))
-        if self.has_older():
+        if any(machine.crocket != self.trial.options.crocket for machine in self.trial.servers()):  # 0.6.0 can only recall
             self.client.recall(message)
         elif self.cancel(message.handle[2]) != ["cancelled"]:
             raise Refused("the message is not cancelled")
