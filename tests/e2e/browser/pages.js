@@ -110,14 +110,17 @@ async function linksLead(page) {
 }
 
 /** All dead letters go back only after a question, and keys stay there. @param {Page} page */
-async function asksBeforeItResends(page) {
+async function asksBeforeItActs(page) {
   await page.goto(`${url}/#/dead?group=${failing}`);
   await (await page.waitForSelector("button[value=resend]"))?.focus();
   await page.keyboard.press("Enter");
-  await says(page, "The group gets these messages again", "main .preview");
+  await says(page, `no consumer of group ${failing} is connected`, "main"); // so the preview refuses; sorting.js resends
+  await page.focus("button[value=drop]");
+  await page.keyboard.press("Enter");
+  await says(page, "The group gives up these dead letters", "main .preview");
   await (await page.waitForSelector(".preview button"))?.focus();
   await page.keyboard.press("Enter");
-  await says(page, "Dead letters resent", "main");
+  await says(page, "Dead letters dropped: 1 / 1", "main");
   assert.notStrictEqual(await page.evaluate(() => document.activeElement?.tagName), "BODY");
 }
 
@@ -214,7 +217,7 @@ async function main() {
       await showsTheManual(page, language === "en" ? "On this page" : "本页内容");
       if (language === "en") {
         await linksLead(page);
-        await asksBeforeItResends(page);
+        await asksBeforeItActs(page);
         await saysThatTheServerIsGone(page);
         await keepsWhatIsTyped(page);
       }
