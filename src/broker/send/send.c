@@ -95,6 +95,7 @@ static bool inner_batch_legal(const struct topic *t, const struct send_seen *s, 
     if (!flag && !s->inner)
         return true;
     struct str number = msg_property(put->m.properties, STR_LIT(MSG_PROP_INNER_NUM));
+    put->m.sys_flag |= MSG_FLAG_NEED_UNWRAP; /* clients unpack a batch only with both flags */
     return flag && t->batch && str_to_i32(number, &put->batch_messages) && put->batch_messages > 0 &&
            put->batch_messages <= MSG_INNER_MAX;
 }
@@ -121,6 +122,9 @@ static bool put_message(struct broker_loop *bl, struct topic *t, const struct se
     if (m->queue == NULL)
         return refuse(no, REFUSED_SYSTEM_ERROR, "no queue %d of topic %.*s: out of memory", m->m.queue_id,
                       STR_ARG(to.topic->name));
+    if (__builtin_expect(m->m.sys_flag & MSG_FLAG_INNER_BATCH, 0) && to.topic->batch &&
+        !send_check_inner_batch(b, &m->m, no))
+        return false;
     if (!send_op_begin(bl, op, to.topic, queue_id, s, no))
         return false;
     op->half_of = to.half_of;

@@ -122,6 +122,8 @@ bool send_op_begin(struct broker_loop *bl, struct send_op *op, struct topic *t, 
 /* ---- send_batch.c: batches of messages ---- */
 
 bool send_check_batch(const struct broker *b, const struct send_args *a, struct refusal *no);
+/* Checks the number of messages and the decompressed size of a batch that is to be stored as one record. */
+bool send_check_inner_batch(const struct broker *b, const struct msg *record, struct refusal *no);
 bool send_batch(struct broker_loop *bl, const struct caller *c, const struct send_args *a, struct topic *t,
                 int32_t queue_id, struct send_op *op, struct refusal *no);
 
