@@ -14,6 +14,7 @@
 #include "store/clean_disk.h"
 #include "store/deletion_int.h"
 #include "store/page_cache.h"
+#include "store/read/open_batches.h"
 #include "store/replica.h"
 #include "store/store_int.h"
 
@@ -324,6 +325,7 @@ void store_recovered(struct store *s)
 
 static void destroy(struct store *s)
 {
+    open_batches_forget(s);
     clean_disk_leave(s);
     rebuild_free(s);
     compaction_close(s->compaction);

@@ -187,8 +187,8 @@ static bool find_blocker(struct queue_head *h)
     if (h->named.len && !str_eq(h->named, h->is.id))
         return false;
     h->is.ms = min_i64(h->is.ms, clock_wall_ms() - m->store_time);
-    /* A compacted queue may return a later message, and a batch stands for several. */
-    return h->is.ms >= BLOCKER_LEAST_MS && m->queue_offset == h->is.offset && !(m->sys_flag & MSG_FLAG_INNER_BATCH);
+    /* A compacted queue may return a later message. */
+    return h->is.ms >= BLOCKER_LEAST_MS && m->queue_offset == h->is.offset;
 }
 
 struct blocker queue_blocker(struct broker *b, struct str group, struct cq *q, struct str id, struct arena *a)
@@ -214,7 +214,7 @@ static void deliver_again(void *head, struct str topic, int32_t queue_id, bool i
 static bool skip(struct queue_head *h, struct refusal *no)
 {
     struct broker *b = h->b;
-    if (h->is.wanted_by.len && (h->at.committed != h->is.offset || (h->v.m.sys_flag & MSG_FLAG_INNER_BATCH)))
+    if (h->is.wanted_by.len && h->at.committed != h->is.offset)
         return refuse(no, REFUSED_SYSTEM_ERROR,
                       "nothing is skipped: group %.*s would also pass other messages than %.*s, which it has not "
                       "committed. Give its members the same subscription",

@@ -32,7 +32,8 @@ static bool may_append(struct broker *b, struct str topic)
 static bool store_again(struct redelivery *r, const struct msg_view *v)
 {
     struct store *s = r->b->store;
-    struct str key = str_make((const char *)&v->m.physical_offset, sizeof v->m.physical_offset);
+    const int64_t place[] = {v->m.physical_offset, v->m.queue_offset}; /* the messages of a batch share a record */
+    struct str key = str_make((const char *)place, sizeof place);
     struct store_msg put = {.m = v->m, .queue = store_queue(s, v->m.topic, v->m.queue_id, true), .accepted = true};
     struct store_entry e;
     if (map_get(&r->stored, key))
@@ -41,7 +42,6 @@ static bool store_again(struct redelivery *r, const struct msg_view *v)
         return put_refuse(r->b, PUT_UNKNOWN_ERROR, r->no);
     put.m.store_host = r->b->store_host;
     put.tags_code = e.tags_code;
-    put.batch_messages = v->m.sys_flag & MSG_FLAG_INNER_BATCH ? e.messages : 0;
     enum put_status status = store_put_unsynced(s, &put, NULL); /* note_recovered waits */
     r->out->stored += status == PUT_OK;
     return status == PUT_OK || put_refuse(r->b, status, r->no);

@@ -87,8 +87,7 @@ static struct str wanted_by(const struct topic_filters *t, const struct msg_view
     size_t n = 0;
     LIST_EACH(f, &t->filters, struct member_filter, node) {
         char text[256];
-        bool is_batch = v->m.sys_flag & MSG_FLAG_INNER_BATCH; /* its messages have their own properties */
-        if (n == NAMED_MAX || !f->counts || !(is_batch || message_filter_accepts(&f->filter, &entry, v) == FILTER_YES))
+        if (n == NAMED_MAX || !f->counts || message_filter_accepts(&f->filter, &entry, v) != FILTER_YES)
             continue;
         describe(text, sizeof text, somebody_with(f), &f->filter);
         names[n++] = arena_str(a, str_from(text));

@@ -214,76 +214,6 @@ static enum filter_verdict among_others(struct message_filter *f, const struct s
     return v == FILTER_NO ? by_others(f, e, record) : v;
 }
 
-/* ---- records that hold a whole batch ---- */
-
-enum batch_selection { SELECTS_NONE, SELECTS_SOME, SELECTS_ALL };
-
-/* The properties of the record itself apply to all its messages. A compressed batch may have any others. */
-static enum batch_selection select_in_batch(struct message_filter *f, const struct store_entry *e,
-                                            const struct msg_view *record)
-{
-    const bool is_by_tag = message_filter_wants_all(f) || message_filter_is_tag(f);
-    bool is_unreadable = record->m.sys_flag & MSG_FLAG_COMPRESSED, any = false, all = true;
-    /* An expression such as "n IS NULL" is true for the record, although its messages have the property. */
-    if ((is_by_tag || is_unreadable) && message_filter_wants(f, e, record) == FILTER_YES)
-        return SELECTS_ALL;
-    if (is_by_tag && msg_tags_code(record->m.properties)) {
-        if (f->others)
-            (void)by_others(f, e, record);
-        return SELECTS_NONE;
-    }
-    struct msg_view one = *record;
-    struct msg_batch_entry inner;
-    struct str rest = record->m.body;
-    struct buf both = {0};
-    while (!is_unreadable && (all || !any || f->others) && msg_batch_next(&rest, &inner, &is_unreadable)) {
-        buf_clear(&both);
-        buf_add_str(&both, inner.properties);
-        if (inner.properties.len && inner.properties.ptr[inner.properties.len - 1] != '\2')
-            buf_add_byte(&both, '\2');
-        buf_add_str(&both, record->m.properties);
-        is_unreadable |= !buf_ok(&both);
-        one.m.properties = buf_str(&both);
-        const struct store_entry entry = {.tags_code = msg_tags_code(inner.properties)};
-        bool is_wanted =
-            (f->others ? among_others(f, &entry, &one) : message_filter_wants(f, &entry, &one)) == FILTER_YES;
-        any |= is_wanted;
-        all &= is_wanted;
-        f->steps += f->data && f->data->sql ? sql_steps(f->data->sql) : 1;
-    }
-    buf_free(&both);
-    if (is_unreadable || (any && !all))
-        return SELECTS_SOME;
-    return any ? SELECTS_ALL : SELECTS_NONE;
-}
-
-/* Clients that unpack a batch drop the messages with other tags, but they evaluate no SQL. */
-static enum filter_verdict of_batch(struct message_filter *f, const struct store_entry *e,
-                                    const struct msg_view *record)
-{
-    enum batch_selection selected = select_in_batch(f, e, record);
-    if (f->met_wanted)
-        return FILTER_LATER;
-    if (selected == SELECTS_NONE)
-        return FILTER_NO;
-    if (f->batches == BATCHES_UNPACKED && (selected == SELECTS_ALL || message_filter_is_tag(f)))
-        return FILTER_YES;
-    f->met_batch = true;
-    return FILTER_LATER;
-}
-
-bool message_filter_refuse_batch(const struct message_filter *f, struct str group, struct str topic, struct refusal *no)
-{
-    refuse(
-        no, REFUSED_ILLEGAL_OPERATION,
-        "group %.*s cannot read the next batch of topic %.*s, which is stored as one record (queue.type=BatchCQ): %s",
-        STR_ARG(group), STR_ARG(topic),
-        f->batches == BATCHES_REFUSED ? "only Remoting consumers of version 5 that pull can unpack it"
-                                      : "the SQL filter may select only some of its messages; filter by tags instead");
-    LOG_LIMITED(LOG_WARN, "broker", "%s", no->text); /* push consumers show no error */
-    return false;
-}
-
 static enum filter_verdict of_shared_retry(struct message_filter *f, const struct store_entry *e,
                                            const struct msg_view *record)
 {
@@ -308,10 +238,6 @@ enum filter_verdict message_filter_fn(void *arg, const struct store_entry *e, co
         f->steps = 0;
         return FILTER_LATER;
     }
-    if (f->batches != BATCHES_NONE && record == NULL)
-        return FILTER_NEED_RECORD;
-    if (f->batches != BATCHES_NONE && (record->m.sys_flag & MSG_FLAG_INNER_BATCH))
-        return of_batch(f, e, record);
     if (f->retries != RETRIES_ALL)
         return of_shared_retry(f, e, record);
     if (__builtin_expect(f->others != NULL, 0))

@@ -25,9 +25,6 @@ struct message_filter {
     /* Only for retry topics: filters by which messages are selected as in their original topics. */
     struct consumer_filters *of_topic;
     unsigned steps; /* number of evaluation steps used in this read of a queue */
-    /* A batch topic stores a batch as one record, which only Remoting pulls can deliver. */
-    enum { BATCHES_NONE, BATCHES_UNPACKED, BATCHES_REFUSED } batches;
-    bool met_batch; /* a read has stopped at a batch that it must neither deliver nor skip */
     /* In a retry topic that two groups may share, the other one's records are left out (message/shared_retries.h). */
     enum { RETRIES_ALL, RETRIES_OF_PULLS, RETRIES_OF_POPS } retries;
     struct str popped; /* the topic of those pops */
@@ -61,10 +58,6 @@ void message_filter_take(struct message_filter *f, struct broker *b, struct subs
 void message_filter_copy(struct message_filter *to, const struct message_filter *from);
 void message_filter_done(struct message_filter *f);
 
-/* Says why a read has stopped with met_batch. Always returns false. */
-bool message_filter_refuse_batch(const struct message_filter *f, struct str group, struct str topic,
-                                 struct refusal *no);
-
 static inline bool message_filter_is_tag(const struct message_filter *f)
 {
     return f->subscription == NULL || str_eqz(f->subscription->type, "TAG");
@@ -88,9 +81,7 @@ enum filter_verdict message_filter_fn(void *arg, const struct store_entry *e, co
 /* Returns the function to pass to store_get; NULL: all messages are wanted. */
 static inline store_filter_fn message_filter_of(const struct message_filter *f)
 {
-    return message_filter_wants_all(f) && f->batches != BATCHES_REFUSED && f->retries == RETRIES_ALL
-               ? NULL
-               : message_filter_fn;
+    return message_filter_wants_all(f) && f->retries == RETRIES_ALL ? NULL : message_filter_fn;
 }
 
 #endif

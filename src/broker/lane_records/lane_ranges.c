@@ -158,9 +158,6 @@ static bool matches(const struct lane_range *r, const struct msg_view *v)
 const struct lane_range *lane_of_message(const struct lane_ranges *all, struct str base, const struct msg_view *v)
 {
     const struct lane_range *first = NULL;
-    /* A retry topic cannot hold a record with many messages, so it could not be handed over. */
-    if (v->m.sys_flag & MSG_FLAG_INNER_BATCH)
-        return NULL;
     for (size_t i = 0; i < all->count; i++) {
         const struct lane_range *r = &all->items[i];
         if (v->m.physical_offset < r->to && v->m.physical_offset >= r->from && str_eq(r->base, base) &&

@@ -9,6 +9,7 @@
 #include "broker/offset/consumer_offset.h"
 #include "broker/topic/topic_manager.h"
 #include "message/multi_dispatch.h"
+#include "store/read/singles.h"
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -247,8 +248,9 @@ bool lane_get(struct broker *b, struct lane_reader *reader, struct message_filte
     store_filter_fn own = filter_of(&lf);
     if (own == withdrawn_filter_fn)
         lf.returned = offset_query(b->offsets, reader->group, lf.topic, cq_id(q));
-    store_get(b->store, q, offset, max_count, max_bytes, own ? own : message_filter_of(f), own ? (void *)&lf : f,
-              may_block, out);
+    const struct singles_request rq = {
+        q, offset, max_count, max_bytes, own ? own : message_filter_of(f), own ? (void *)&lf : f};
+    store_get_singles(b->store, &rq, may_block, out);
     if (lf.stop_at < 0)
         return true;
     if (own != withdrawn_filter_fn) /* else the thread watches anyway, and may have to wait for long */

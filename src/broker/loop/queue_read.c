@@ -9,6 +9,7 @@
 #include "broker/loop/broker_loop.h"
 #include "broker/loop/read_hold.h"
 #include "broker/offset/offset_reads.h"
+#include "store/read/singles.h"
 #include <limits.h>
 
 enum {
@@ -113,12 +114,13 @@ static void warm(struct work *w)
 {
     struct queue_read *q = LIST_ENTRY(w, struct queue_read, work);
     /* the filter needs the messages, not only the entries of the consume queue */
+    bool has_batches = store_may_hold_batches(q->queue);
     bool records =
-        q->filter.data != NULL || q->filter.others || q->lane || (q->filter.batches && message_filter_of(&q->filter));
+        q->filter.data != NULL || q->filter.others || q->lane || (has_batches && message_filter_of(&q->filter));
+    store_filter_fn by_entry = q->lane || has_batches ? NULL : message_filter_of(&q->filter);
     struct store *store = q->bl->broker->store;
-    struct store_span ahead =
-        store_warm(store, q->queue, q->offset, records ? FILTER_COUNT : q->max_count,
-                   records ? FILTER_BYTES : q->max_bytes, q->lane ? NULL : message_filter_of(&q->filter), &q->filter);
+    struct store_span ahead = store_warm(store, q->queue, q->offset, records ? FILTER_COUNT : q->max_count,
+                                         records ? FILTER_BYTES : q->max_bytes, by_entry, &q->filter);
     cq_release(q->queue);
     queue_read_post(q);
     store_read_ahead(store, ahead);
@@ -161,8 +163,16 @@ static void note_cold(struct queue_read *q, struct cq *from, int64_t offset, con
 static void read_store(struct queue_read *q, struct cq *from, int64_t offset, uint32_t max_count,
                        struct get_result *out)
 {
-    store_get(q->bl->broker->store, from, offset, max_count, q->max_bytes, message_filter_of(&q->filter), &q->filter,
-              q->tries >= COLD_TRIES, out);
+    struct message_filter *f = &q->filter;
+    const struct singles_request rq = {from,
+                                       offset,
+                                       max_count,
+                                       q->max_bytes,
+                                       message_filter_of(f),
+                                       f,
+                                       .takes_batches =
+                                           q->client_unpacks && message_filter_is_tag(f) && f->others == NULL};
+    store_get_singles(q->bl->broker->store, &rq, q->tries >= COLD_TRIES, out);
     if (__builtin_expect(out->status == GET_COLD, 0))
         note_cold(q, from, offset, out);
 }

@@ -81,10 +81,8 @@ static bool filter(struct broker *b, const struct pop_args *a, struct pop_op *op
     struct str type = a->expression.len ? a->expression_type : STR_NULL;
     struct err err;
     if (message_filter_parse(&op->read.filter, b, op->topic->name, a->group, expression, type, clock_wall_ms(), &err) ==
-        0) {
-        op->read.filter.batches = op->topic->batch ? BATCHES_REFUSED : BATCHES_NONE;
+        0)
         return true;
-    }
     free(op->attempt);
     free(op->client_id);
     return refuse(no, REFUSED_SUBSCRIPTION_PARSE_FAILED, "parse the consumer's subscription failed: %s", err.text);

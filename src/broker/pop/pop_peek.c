@@ -6,6 +6,7 @@
 #include "broker/pop/retry_owner.h"
 #include "os/host.h"
 #include "os/mapping.h"
+#include "store/read/singles.h"
 
 enum {
     BODY_MAX = 4 << 20,
@@ -27,8 +28,9 @@ static void read_from(const struct peek *p, struct cq *q, int64_t start, struct 
 {
     const struct store_conf *conf = p->b->store_conf;
     uint32_t most = (uint32_t)conf->maxTransferCountOnMessageInMemory, left = p->wanted - p->out->count;
-    store_get(p->b->store, q, start, left < most ? left : most, (uint32_t)conf->maxTransferBytesOnMessageInMemory, NULL,
-              NULL, true, r);
+    const struct singles_request rq = {q, start, left < most ? left : most,
+                                       (uint32_t)conf->maxTransferBytesOnMessageInMemory};
+    store_get_singles(p->b->store, &rq, true, r);
 }
 
 /* Returns the offset where a pop would begin. */

@@ -14,6 +14,7 @@
 #include "broker/offset/consumer_offset.h"
 #include "broker/pop/pop_int.h"
 #include "os/clock.h"
+#include "store/read/singles.h"
 
 void pop_wait_begin(struct pop_op *p)
 {
@@ -55,7 +56,7 @@ static bool wants_next(struct broker *b, struct pop_op *p, struct cq *q, int64_t
     struct message_filter *f = &p->read.filter;
     struct get_result r;
     f->met_wanted = false;
-    store_get(b->store, q, start, 1, 1, message_filter_fn, f, false, &r);
+    store_get_singles(b->store, &(struct singles_request){q, start, 1, 1, message_filter_fn, f}, false, &r);
     store_release(b->store, &r);
     if (!f->met_wanted || r.status == GET_FOUND)
         return r.status != GET_NO_MATCHED_MESSAGE || r.next_offset < r.max_offset;
@@ -78,8 +79,8 @@ static bool wants_any(struct broker *b, struct pop_op *p, const struct pop_group
     if (g->kind != POP_NORMAL || message_filter_wants_all(&filter) ||
         cq_max(q) - start >= b->conf->maxMessageFilterNumForNotification)
         return true;
-    store_get(b->store, q, start, 1, 1, message_filter_fn, &filter, false, &r);
-    bool any = r.status != GET_NO_MATCHED_MESSAGE;
+    store_get_singles(b->store, &(struct singles_request){q, start, 1, 1, message_filter_fn, &filter}, false, &r);
+    bool any = r.status != GET_NO_MATCHED_MESSAGE || (store_may_hold_batches(q) && r.next_offset < r.max_offset);
     store_release(b->store, &r);
     return any;
 }

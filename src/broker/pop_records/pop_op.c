@@ -161,8 +161,6 @@ void pop_end_empty(struct pop_op *p, enum refusal_code why)
     struct refusal no;
     if (atomic_load(&p->bl->broker->is_stopping))
         queue_read_refuse_at_stop(&no);
-    else if (p->read.filter.met_batch)
-        message_filter_refuse_batch(&p->read.filter, p->read.group->name, p->topic->name, &no);
     else if (p->start_is_unsafe)
         refuse(&no, REFUSED_SYSTEM_BUSY,
                "group %.*s cannot begin topic %.*s on %s until the disk and the replicas have its first offset: try "

@@ -284,8 +284,6 @@ bool pull_check(struct broker_loop *bl, struct net_ref conn, const struct pull_a
         message_filter_done(&filter);
         return refuse(no, REFUSED_SYSTEM_BUSY, "[OVERLOAD]system busy, out of memory for a pull");
     }
-    if (t->batch)
-        filter.batches = a->cannot_unpack ? BATCHES_REFUSED : BATCHES_UNPACKED;
     if (t->retry && retry_topic_is_of_pulls(t->name, g->name) && memchr(g->name.ptr, '_', g->name.len))
         filter.retries = RETRIES_OF_PULLS;
     segment.face = op->face;
@@ -298,6 +296,8 @@ bool pull_check(struct broker_loop *bl, struct net_ref conn, const struct pull_a
                 .topic = t->name,
                 .is_pull = true,
                 .peeks = a->peeks,
+                /* Tools, the console and other servers always get single messages. */
+                .client_unpacks = t->batch && !a->cannot_unpack && !a->peeks && !group_is_system(g->name),
                 .filter = filter,
                 .max_count = least(a->max_count > 0 ? a->max_count : STORE_GET_FEW,
                                    b->store_conf->maxTransferCountOnMessageInMemory),

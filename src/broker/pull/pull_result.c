@@ -192,9 +192,6 @@ void pull_tell_to_repeat(struct pull_op *op)
     if (atomic_load(&op->read.bl->broker->is_stopping)) {
         queue_read_refuse_at_stop(&no);
         r.refusal = &no;
-    } else if (op->read.filter.met_batch) {
-        message_filter_refuse_batch(&op->read.filter, op->group->name, op->topic->name, &no);
-        r.refusal = &no;
     }
     finish_pull(op, &r);
 }

@@ -26,6 +26,7 @@
 #include "broker/loop/put.h"
 #include "broker/pop/pop.h"
 #include "broker/schedule/schedule.h"
+#include "broker/send/batch_member.h"
 #include "broker/send/send_int.h"
 #include "broker/timer/timer.h"
 #include "broker/topic/topic_manager.h"
@@ -191,23 +192,11 @@ static bool is_meant(const struct send_back_args *a, const struct msg *m)
     char id[MSG_ID_MAX];
     struct str retried = msg_property(m->properties, STR_LIT(MSG_PROP_RETRY_TOPIC));
     struct str unique = msg_property(m->properties, STR_LIT(MSG_PROP_UNIQ_KEY));
-    int64_t base;
-    int32_t count;
     /* Some clients send the topic's name without its namespace. */
     if (a->stored_in.len && !str_ends(m->topic, a->stored_in) && !str_ends(retried, a->stored_in))
         return false;
-    return a->id.len == 0 || unique.len == 0 || str_eq(a->id, unique) ||
-           msg_inner_batch(m->properties, &base, &count) ||
+    return a->id.len == 0 || unique.len == 0 || str_eq(a->id, unique) || (m->sys_flag & MSG_FLAG_INNER_BATCH) ||
            str_eq(a->id, str_make(id, msg_id_format(id, &m->store_host, m->physical_offset)));
-}
-
-/* Returns whether the record contains other messages than the one that the consumer could not process. Like Java's
- * broker, this one then refuses the request, and the consumer sends the single message to the retry topic. */
-static bool has_others(const struct send_back_args *a, const struct msg *m)
-{
-    /* a consumer that uses gRPC gets and sends back the whole record */
-    bool whole = a->delay_level < 0 && a->id.len == 0;
-    return (m->sys_flag & MSG_FLAG_INNER_BATCH) && !whole;
 }
 
 /* Checks that the caller could have got the message: from its topic, or from one of its light message queues. */
@@ -232,10 +221,8 @@ static bool take_back(struct broker *b, const struct caller *c, const struct sen
     bool ok = false;
     if (named_record_read(b->store, c, a->physical_offset, &record, &v) != READ_FOUND || !is_meant(a, &v.m))
         refuse(no, REFUSED_SYSTEM_ERROR, "look message by offset failed, %lld", (long long)a->physical_offset);
-    else if (has_others(a, &v.m))
-        refuse(no, REFUSED_SYSTEM_ERROR, "%s", status_name(PUT_MESSAGE_ILLEGAL));
-    else
-        ok = may_have(b, c, a->group, &v.m, no) && retry_or_bury(b, c, a, g, retry, queues, &v.m, no);
+    else if (may_have(b, c, a->group, &v.m, no) && batch_member_pick(b->store, a->id, &record, &v, no))
+        ok = retry_or_bury(b, c, a, g, retry, queues, &v.m, no);
     buf_free(&record);
     return ok;
 }
@@ -260,7 +247,7 @@ static bool record_dropped(struct broker *b, const struct caller *c, const struc
     struct buf record = {0};
     struct msg_view v;
     bool found = named_record_read(b->store, c, a->physical_offset, &record, &v) == READ_FOUND && is_meant(a, &v.m);
-    bool ok = !found || may_have(b, c, a->group, &v.m, no);
+    bool ok = !found || (may_have(b, c, a->group, &v.m, no) && batch_member_pick(b->store, a->id, &record, &v, no));
     if (found && ok)
         ok = await_record(b,
                           &(struct discard){.reason = DISCARD_SKIPPED,

@@ -101,8 +101,9 @@ bool backend_send_back(struct backend *be, const struct caller *c, struct str br
     const struct caller holder = holder_of(be, c);
     const struct remote_call *call = REMOTE_CALL(
         broker_name, &holder, REQ_CONSUMER_SEND_MSG_BACK, send_back_req, .offset = a->physical_offset,
-        .group = a->group, .delay_level = a->delay_level, .origin_topic = a->stored_in, .unit_mode = a->unit_mode,
-        .max_reconsume_times = a->max_reconsume_times ? a->max_reconsume_times : -1, .failure_reason = a->reason);
+        .group = a->group, .delay_level = a->delay_level, .origin_msg_id = a->id, .origin_topic = a->stored_in,
+        .unit_mode = a->unit_mode, .max_reconsume_times = a->max_reconsume_times ? a->max_reconsume_times : -1,
+        .failure_reason = a->reason);
     if (is_remote(be, call->code) || is_for_others(be, &holder, broker_name))
         return remote_wait(be, call, NULL, NULL, NULL, no);
     return send_back(be->broker, c, a, no) ||

@@ -11,6 +11,7 @@
 #include "serve/backend/delivery.h"
 
 #include "base/list.h"
+#include "broker/send/batch_member.h"
 #include "os/workers.h"
 #include <stdlib.h>
 
@@ -79,7 +80,7 @@ void acknowledge_silently(struct backend *be, struct net_loop *loop, const struc
 static void store_dead_letter(struct work *w)
 {
     struct dead_letter *l = LIST_ENTRY(w, struct dead_letter, work);
-    const struct send_back_args args = {
+    struct send_back_args args = {
         .group = l->receipt.group,
         .stored_in = receipt_message(&l->arena, &l->receipt).key.topic,
         .physical_offset = l->receipt.physical_offset,
@@ -87,6 +88,12 @@ static void store_dead_letter(struct work *w)
     };
     struct refusal no;
     bool done = backend_send_back(l->backend, &l->by, l->receipt.pop.broker_name, &args, &no);
+    /* Only now, because other brokers, and other records than batches, do not know this kind of id. */
+    if (!done && batch_member_was_unclear(&no)) {
+        char id[BATCH_MEMBER_ID_SIZE];
+        args.id = batch_member_at(id, l->receipt.pop.offset);
+        done = backend_send_back(l->backend, &l->by, l->receipt.pop.broker_name, &args, &no);
+    }
     if (l->report.fn)
         l->report.fn(&l->report, &l->receipt, done ? NULL : &no);
     if (!done) {

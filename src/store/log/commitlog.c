@@ -134,6 +134,11 @@ void seg_release(struct log_segment *seg)
     assert(left >= 0);
     if (left)
         return;
+    if (seg->log == NULL) { /* unpacked messages on the heap (read/singles.c) */
+        free((void *)(uintptr_t)seg->map);
+        free(seg);
+        return;
+    }
     /* Leave unmapping and closing to clog_reclaim, on a background thread, since they take time. */
     struct commitlog *log = seg->log;
     seg->next_dead = atomic_load_explicit(&log->dead, memory_order_relaxed);

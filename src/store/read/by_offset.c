@@ -4,6 +4,7 @@
 #include "store/floor.h"
 #include "store/read/older_int.h"
 #include "store/read/read_int.h"
+#include "store/read/singles.h"
 
 /* Returns the verdict of a store_get that has found no message. */
 static enum read_verdict why_not(const struct get_result *r)
@@ -23,7 +24,8 @@ static enum read_verdict copy_message(struct store *s, struct cq *q, int64_t off
     size_t before = out->len;
     if (!mapping_copy(out, g->map, g->len))
         return READ_UNREADABLE;
-    if (msg_decode(out->data + before, g->len, view) == MSG_OK && store_record_intact(s, view)) {
+    bool is_unpacked = g->segment->log == NULL; /* then its batch has been checked */
+    if (msg_decode(out->data + before, g->len, view) == MSG_OK && (is_unpacked || store_record_intact(s, view))) {
         /* In a light message queue the offset is another one than the record's own. */
         int64_t named = msg_is_lmq(cq_topic(q)) && !str_eq(view->m.topic, cq_topic(q))
                             ? msg_multi_offset(view->m.topic, view->m.properties, cq_topic(q))
@@ -51,7 +53,10 @@ static enum read_verdict read_with(get_fn *get, struct store *s, struct cq *q, i
         struct get_result r;
         get(s, q, offset, 1, 1, NULL, NULL, true, &r);
         bool found = r.status == GET_FOUND;
-        enum read_verdict verdict = found ? copy_message(s, q, offset, &r.ranges[0], out, view) : why_not(&r);
+        if (found && cq_is_batch(q))
+            store_unpack_result(s, &(struct singles_request){q, offset, 1, 1}, &r);
+        enum read_verdict verdict =
+            r.status == GET_FOUND ? copy_message(s, q, offset, &r.ranges[0], out, view) : why_not(&r);
         store_release(s, &r);
         if (verdict != READ_FOUND)
             out->len = before;

@@ -332,8 +332,8 @@ static void each_dead_letter_counts_once(void **state)
     }
 }
 
-/* Consumers then send the one that failed to the retry topic themselves. The others must not come again. */
-static void a_batch_in_one_record_is_not_taken_back(void **state)
+/* The others must not come again. */
+static void one_message_of_a_batch_is_taken_back(void **state)
 {
     struct topic_config c = TOPIC_CONFIG_DEFAULT(STR_LIT("B"));
     struct kv_pair kind = {STR_LIT("queue.type"), STR_LIT("BatchCQ")};
@@ -350,13 +350,23 @@ static void a_batch_in_one_record_is_not_taken_back(void **state)
     s.args.body = buf_str(&body);
     s.args.batch = true;
     bare_expect_sent(&s);
-    const struct send_back_args bad = {.group = STR_LIT("G"),
-                                       .id = STR_LIT("bad"),
-                                       .physical_offset = s.log_offset,
-                                       .delay_level = 1,
-                                       .max_reconsume_times = -1};
-    assert_false(send_back(bare.b, &bare_caller, &bad, &no));
-    assert_string_equal(no.text, "MESSAGE_ILLEGAL");
+    struct send_back_args back = {.group = STR_LIT("G"), .physical_offset = s.log_offset, .delay_level = -1};
+    const char *const unclear[] = {"", "batch", "other", "@2", "@-1"}, *const of_bad[] = {"bad", "@1"};
+    for (size_t i = 0; i < sizeof unclear / sizeof unclear[0]; i++) {
+        back.id = str_from(unclear[i]);
+        assert_false(send_back(bare.b, &bare_caller, &back, &no));
+        assert_non_null(strstr(no.text, "no single message"));
+    }
+    for (int64_t i = 0; i < 2; i++) {
+        struct msg_view v;
+        back.id = str_from(of_bad[i]);
+        assert_true(send_back(bare.b, &bare_caller, &back, &no));
+        struct cq *dead = store_queue(bare.b->store, STR_LIT("%DLQ%G"), 0, false);
+        assert_int_equal(cq_next(dead), i + 1);
+        buf_clear(&body);
+        assert_int_equal(store_read_message(bare.b->store, dead, i, &body, &v), READ_FOUND);
+        assert_true(str_eqz(v.m.body, "bad"));
+    }
     buf_free(&body);
 }
 
@@ -446,7 +456,7 @@ int main(void)
         TEST(bad_sends_are_refused),
         TEST(what_consumers_send_back_comes_again_or_is_buried),
         TEST(each_dead_letter_counts_once),
-        TEST(a_batch_in_one_record_is_not_taken_back),
+        TEST(one_message_of_a_batch_is_taken_back),
         TEST(a_group_may_retry_without_end),
         TEST(only_the_message_that_is_meant_is_retried),
         TEST(messages_for_a_moved_queue_are_not_stored),
