@@ -5,11 +5,11 @@ import uuid
 import zlib
 
 from harness.machines import until
-from harness.protocols import Refused, frames
+from harness.protocols import Refused, frames, now_ms
 from harness.protocols.grpc import Grpc
 from harness.protocols.http_api import Http
 from harness.protocols.remoting import NOT_FOUND, PULL, RETRY_AT_ONCE, SEND, SEND_BACK, SEND_BATCH, Remoting
-from harness.servers import NAMES, crocket, printed, servers
+from harness.servers import NAMES, crocket, page, printed, servers
 
 COMPRESSED, INNER_BATCH = 0x301, 0xC0
 JAVA_4_9, JAVA_5 = 409, 501
@@ -133,6 +133,9 @@ def commands_show_single_messages():
     assert sorted(json.loads(line)["body"] for line in lines) == sorted(BODIES), lines
     lines = crocket("tail stream --from-beginning --end --json").stdout.splitlines()
     assert [json.loads(line)["body"] for line in lines] == BODIES, lines
+    for until_ms in 0, now_ms() + 1000:
+        shown = json.loads(page(f"127.0.0.1:8080/api/messages?topic=stream&to={until_ms}")().rpartition("\n#")[0])["items"]
+        assert shown and all(item["text"] == f"m{item['offset']}" for item in shown) and max(item["offset"] for item in shown) == 80, shown
 
 
 def a_lane_takes_single_messages():

@@ -81,11 +81,25 @@ static bool on_message(void *arg, const struct rmq_walk *walk, const struct msg_
     return true;
 }
 
+/* Finds the first message that was stored at s->to_ms or later. A batch topic without one names its last batch. */
+static int end_of(struct message_search *s, const struct rmq_queue *q, int64_t *to, struct err *err)
+{
+    struct rmq_pulled got;
+    struct msg_view v;
+    if (rmq_offset_at(s->a->client, q, s->to_ms, to, err))
+        return -1;
+    const struct rmq_pull p = {.offset = *to, .max_messages = 1};
+    if (rmq_pull(s->a->client, q, &p, &got, IGNORED) == 0 && rmq_next_message(&got.body, &v) &&
+        v.m.store_time < s->to_ms)
+        *to = got.max_offset;
+    return 0;
+}
+
 static int range_of(struct message_search *s, const struct rmq_queue *q, int64_t *from, int64_t *to, struct err *err)
 {
     struct rmq_client *c = s->a->client;
     return (s->from_ms ? rmq_offset_at(c, q, s->from_ms, from, err) : rmq_min_offset(c, q, from, err)) ||
-                   (s->to_ms ? rmq_offset_at(c, q, s->to_ms, to, err) : rmq_max_offset(c, q, to, err))
+                   (s->to_ms ? end_of(s, q, to, err) : rmq_max_offset(c, q, to, err))
                ? -1
                : 0;
 }
