@@ -21,6 +21,7 @@
 #include "broker/offset/offsets.h"
 #include "broker/pop/pop_in_flight.h"
 #include "broker/pop/pop_int.h"
+#include "broker/topic/topic_manager.h"
 #include "store/queue/queue.h"
 #include "store/read/query.h"
 #include <stdlib.h>
@@ -179,7 +180,9 @@ static bool hold_at_original(struct group_listing *l, struct mirror_group_row *r
     if (!l->searches && l->b->store_conf->messageIndexEnable)
         (void)pending_search_begin(&l->search, l->b);
     l->searches = true;
-    if (id.len == 0 || l->search.known < 0)
+    const struct topic *t = topic_find(l->b->topics, r->topic);
+    /* The index has the id of a batch, but not those of its messages. */
+    if (id.len == 0 || l->search.known < 0 || (t && t->batch))
         return false;
     size_t n = store_query_before(l->b->store, r->topic, id, l->search.known, offsets, SAME_ID_MAX);
     for (size_t i = 0; i < n; i++) {

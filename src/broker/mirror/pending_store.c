@@ -49,7 +49,7 @@ static bool check_record(const struct pending_intake *s, const struct msg *m)
     if (!send_may(s->caller, m->topic, s->no) || !send_may_dispatch(s->b, s->caller, m->topic, m->properties, s->no))
         return false;
     const struct topic *t = topic_find(s->b->topics, name);
-    if (t == NULL || t->system || t->batch)
+    if (t == NULL || t->system)
         return refuse(s->no, REFUSED_TOPIC_NOT_EXIST, "topic %.*s does not exist, or is not mirrored", STR_ARG(name));
     enum mirror_role role = (enum mirror_role)atomic_load(&t->mirror_role);
     /* Only a home asks producers. */

@@ -10,8 +10,7 @@
 /* An acting slave has kept such messages for its master (loop/put_batch.c). The due queue takes them in any role. */
 static bool is_for_due_queue(const struct topic *t, const struct send_copies_args *a)
 {
-    return a->queue_offset == COPY_ANYWHERE && topic_is_due_queue(t, a->queue_id) && !t->system && !t->retry &&
-           !t->dlq && !t->batch;
+    return a->queue_offset == COPY_ANYWHERE && topic_is_due_queue(t, a->queue_id) && !t->system && !t->retry && !t->dlq;
 }
 
 /* Returns why the topic's role allows no such copies; NULL: it does. Late ones go to the home, all others away from it. */
@@ -33,12 +32,11 @@ static struct topic *find_topic(struct broker_loop *bl, const struct send_copies
     const char *why = t ? refuse_role(t, a) : NULL;
     if (t == NULL)
         refuse(no, REFUSED_TOPIC_NOT_EXIST, "topic %.*s does not exist", STR_ARG(a->topic));
-    else if (t->system || (t->retry && a->queue_offset != COPY_ANYWHERE) || t->dlq || t->batch || send_has_places(t))
-        refuse(
-            no, REFUSED_NO_PERMISSION,
-            "topic %.*s takes no copies of messages: it is a system, retry, dead-letter, batch or static topic, or has "
-            "queues on several brokers",
-            STR_ARG(a->topic));
+    else if (t->system || (t->retry && a->queue_offset != COPY_ANYWHERE) || t->dlq || send_has_places(t))
+        refuse(no, REFUSED_NO_PERMISSION,
+               "topic %.*s takes no copies of messages: it is a system, retry, dead-letter or static topic, or has "
+               "queues on several brokers",
+               STR_ARG(a->topic));
     else if (why)
         refuse(no, REFUSED_NO_PERMISSION, "topic %.*s takes no copies of messages: %s", STR_ARG(a->topic), why);
     else
@@ -88,6 +86,11 @@ bool send_copies(struct broker_loop *bl, const struct caller *c, const struct se
         struct msg_view v;
         msg_decode((const uint8_t *)rest.ptr, rest.len, &v);
         rest = str_skip(rest, v.size);
+        if (v.m.sys_flag & MSG_FLAG_INNER_BATCH)
+            return refuse(
+                no, REFUSED_MESSAGE_ILLEGAL,
+                "a copy for topic %.*s is a whole batch: the source has to run a release of Crocket that unpacks batches",
+                STR_ARG(a->topic));
         /* Light message queues are not mirrored, and the store takes no message for them at a given offset. */
         if (a->queue_offset != COPY_ANYWHERE && msg_property(v.m.properties, STR_LIT(MSG_PROP_MULTI_DISPATCH)).ptr) {
             if (!send_drop_queues(bl, v.m.properties))

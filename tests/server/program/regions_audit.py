@@ -7,12 +7,12 @@ from harness.machines import suspend
 from harness.regions import await_copied, east, mirror, status, west
 from harness.servers import crocket, page, says, servers, will_say
 
-east.start()
+east.start(enableLmq="true", enableMultiDispatch="true")
 west.start()
 for name in "orders", "ord_again", "ord_gone", "ord_set", "ord_stuck":
     east.topic(name)
     east.send(1, 20, name)
-east.topic("ord_batch", "-a +queue.type=BatchCQ")
+east.topic("ord_lite", "-a +message.type=LITE")
 mirror()
 await_copied("ord_set")
 await_copied()
@@ -34,7 +34,7 @@ west.send(1, 10, "ord_new")
 says("^diverged:ord_again: message 4 of queue . on broker east is not the one", status)
 says("^ord_again +forward +- +- ", status)
 says("^deleted:ord_gone", status)
-says("^kind:ord_batch", status)
+says("^kind:ord_lite", status)
 says('"topic":"ord_again","copied":"forward","messagesBehind":null', lambda: status("--json"))
 
 # The standby's console does not change the home.
@@ -49,14 +49,14 @@ for region in east, west:
     will_say("^orders +0.0 +0 +(home|copy) +passes", f"top -n {region} --once")
     says("^ord_again .* - +(home|copy) +fails +message 4 ", f"top -n {region} --once")
     says('"topic":"ord_again","messages":null,.*"audit":"fails"', page(f"{region.ip}:8080/api/cluster"))
-    metrics = says(r'^crocket_mirror_audit_passes\{.*topic="ord_batch".*\} 0', page(f"{region.ip}:8080/metrics"))
+    metrics = says(r'^crocket_mirror_audit_passes\{.*topic="ord_lite".*\} 0', page(f"{region.ip}:8080/metrics"))
     assert not re.search(r'\ncrocket_mirror_lag_messages\{.*topic="ord_again"', metrics), "an unknown lag has a value"
 
 switch = servers.spawn("switch", f"mirror switch --to {west}")
 assert switch.wait() != 0, "it has left topics behind"
 says("is the primary region of 1 topic", switch.log)
 says("topic ord_again stays where it is: .*delete the copy", switch.log)
-says("topic ord_batch stays where it is", switch.log)
+says("topic ord_lite stays where it is", switch.log)
 says("topic ord_set stays where it is: .*--accept settings:ord_set", switch.log)
 says("topic ord_stuck stays where it is: .*cannot be copied: .*properties", switch.log)
 assert switch.log().count("topic ord_gone is left out") == 1
