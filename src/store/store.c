@@ -14,7 +14,6 @@
 #include "store/clean_disk.h"
 #include "store/deletion_int.h"
 #include "store/page_cache.h"
-#include "store/read/open_batches.h"
 #include "store/replica.h"
 #include "store/store_int.h"
 

@@ -28,7 +28,6 @@ static struct {
     struct map by_key;
     struct list by_use; /* the most recently used batch is the last */
     size_t bytes;
-    _Atomic int64_t unpacked;
 } cache = {.lock = PTHREAD_MUTEX_INITIALIZER, .by_use = {&cache.by_use, &cache.by_use}};
 
 static struct str text_of(const struct batch_key *key)
@@ -109,7 +108,6 @@ const struct inner_batch *open_batch_get(const struct store *s, const struct msg
         return NULL;
     *o = (struct open_batch){.key = key, .refs = 1};
     enum inner_result result = inner_batch_open(&record->m, INNER_READ_MAX, &o->batch);
-    atomic_fetch_add(&cache.unpacked, 1);
     report(&record->m, result);
     if (result == INNER_NO_MEMORY || result == INNER_UNSUPPORTED || !mapping_intact(mark)) {
         open_batch_release(&o->batch);
@@ -129,9 +127,4 @@ void open_batches_forget(const struct store *s)
     if (list_empty(&cache.by_use))
         map_free(&cache.by_key, NULL);
     pthread_mutex_unlock(&cache.lock);
-}
-
-int64_t open_batches_unpacked(void)
-{
-    return atomic_load(&cache.unpacked);
 }

@@ -13,9 +13,5 @@ struct store;
  * *is_damaged tells whether that is because it does not match its CRC. */
 const struct inner_batch *open_batch_get(const struct store *s, const struct msg_view *record, bool *is_damaged);
 void open_batch_release(const struct inner_batch *b);
-/* Drops the batches of a store that is closed. */
-void open_batches_forget(const struct store *s);
-/* Returns how many batches the process has unpacked. */
-int64_t open_batches_unpacked(void);
 
 #endif

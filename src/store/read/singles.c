@@ -14,7 +14,7 @@ enum {
     EXAMINED_BYTES_MAX = 4 << 20,
 };
 
-struct unpacking {
+struct singles_reader {
     struct store *s;
     const struct singles_request *rq;
     struct get_result *out; /* its count, bytes and next_offset describe `records` */
@@ -39,7 +39,8 @@ static enum filter_verdict judge(const struct singles_request *rq, const struct 
 
 /* Adds a record if the filter wants it, and continues at the queue offset `next`. stored: its bytes; NULL: it has to be
  * encoded. False: the read is complete. */
-static bool offer(struct unpacking *u, const struct msg_view *v, const uint8_t *stored, int32_t messages, int64_t next)
+static bool offer(struct singles_reader *u, const struct msg_view *v, const uint8_t *stored, int32_t messages,
+                  int64_t next)
 {
     struct get_result *out = u->out;
     if (u->messages_left <= 0 || u->bytes_left <= 0 ||
@@ -68,14 +69,14 @@ static bool offer(struct unpacking *u, const struct msg_view *v, const uint8_t *
     return true;
 }
 
-static bool offer_message(struct unpacking *u, const struct msg *m, int64_t next)
+static bool offer_message(struct singles_reader *u, const struct msg *m, int64_t next)
 {
     const struct msg_view v = {.m = *m, .size = (uint32_t)msg_record_size(m)};
     return offer(u, &v, NULL, 1, next);
 }
 
 /* The next read finds out whether the record is damaged, and whether there is another copy. */
-static void suspect_next(struct unpacking *u)
+static void suspect_next(struct singles_reader *u)
 {
     int64_t position = cq_locate(u->rq->q, u->out->next_offset, false);
     if (position >= 0)
@@ -84,7 +85,7 @@ static void suspect_next(struct unpacking *u)
 }
 
 /* Offers the messages from next_offset on. The record has the queue offsets up to `end`. */
-static bool offer_messages(struct unpacking *u, const struct msg_view *record, int64_t end)
+static bool offer_messages(struct singles_reader *u, const struct msg_view *record, int64_t end)
 {
     struct get_result *out = u->out;
     struct msg m;
@@ -115,7 +116,7 @@ static bool stays_whole(const struct singles_request *rq, const struct msg *batc
            (rq->filter == NULL || msg_tags_code(batch->properties));
 }
 
-static bool offer_record(struct unpacking *u, struct msg_view *v, const uint8_t *stored)
+static bool offer_record(struct singles_reader *u, struct msg_view *v, const uint8_t *stored)
 {
     const bool is_batch = v->m.sys_flag & MSG_FLAG_INNER_BATCH;
     int32_t messages = 1;
@@ -133,7 +134,7 @@ static bool offer_record(struct unpacking *u, struct msg_view *v, const uint8_t 
     return offer(u, v, stored, messages, end);
 }
 
-static void offer_ranges(struct unpacking *u)
+static void offer_ranges(struct singles_reader *u)
 {
     struct msg_view v;
     for (uint32_t i = 0; i < u->out->n_ranges; i++) {
@@ -184,11 +185,11 @@ void store_unpack_result(struct store *s, const struct singles_request *rq, stru
     const uint32_t mark = mapping_mark(), counted = out->count;
     if (out->status != GET_FOUND || needs_no_change(rq, out))
         return;
-    struct unpacking u = {.s = s,
-                          .rq = rq,
-                          .out = out,
-                          .messages_left = store_pull_entries(s, rq->q, rq->max_count, rq->filter),
-                          .bytes_left = EXAMINED_BYTES_MAX};
+    struct singles_reader u = {.s = s,
+                               .rq = rq,
+                               .out = out,
+                               .messages_left = store_pull_entries(s, rq->q, rq->max_count, rq->filter),
+                               .bytes_left = EXAMINED_BYTES_MAX};
     out->count = out->bytes = 0;
     out->next_offset = rq->offset;
     offer_ranges(&u);

@@ -2,8 +2,8 @@
 #include "unit/store/store_fixture.h"
 
 #include "base/codec/deflate.h"
-#include "store/read/open_batches.h"
 #include "store/read/singles.h"
+#include "store/store_int.h"
 
 enum { MESSAGES = 100, BATCH_FLAGS = MSG_FLAG_INNER_BATCH | MSG_FLAG_NEED_UNWRAP };
 
@@ -86,16 +86,33 @@ static void expect(struct singles_request rq, int step)
     assert_true(wanted >= cq_max(rq.q));
 }
 
+/* Changes the body of the first record in the log. */
+static void damage_first_batch(void)
+{
+    char path[FS_PATH_SIZE];
+    clog_file_path(f.s->log, 0, path, sizeof path);
+    file_patch(path, MSG_FIXED_V4 + 10, "damage", 6);
+}
+
 static void small_reads_unpack_a_batch_once(void **state)
 {
     put_batch(true);
     put(STR_LIT("100"), 0, 0);
     put_batch(false);
-    const int64_t before = open_batches_unpacked();
-    expect((struct singles_request){queue(), 0, 1, 1 << 20}, 1);
     expect((struct singles_request){queue(), 7, 32, 1 << 20}, 1);
+    damage_first_batch(); /* a read that looked at its body again would fail */
+    expect((struct singles_request){queue(), 0, 1, 1 << 20}, 1);
     expect((struct singles_request){queue(), 0, 1000, 300}, 1);
-    assert_int_equal(open_batches_unpacked() - before, 2);
+}
+
+static void a_damaged_batch_gets_no_new_checksums(void **state)
+{
+    struct buf record = {0};
+    struct msg_view v;
+    put_batch(false);
+    damage_first_batch();
+    assert_int_not_equal(store_read_message(f.s, queue(), 0, &record, &v), READ_FOUND);
+    buf_free(&record);
 }
 
 static enum filter_verdict every_seventh(void *arg, const struct store_entry *e, const struct msg_view *record)
@@ -167,6 +184,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(small_reads_unpack_a_batch_once, setup, teardown),
+        cmocka_unit_test_setup_teardown(a_damaged_batch_gets_no_new_checksums, setup, teardown),
         cmocka_unit_test_setup_teardown(a_filter_sees_each_message, setup, teardown),
         cmocka_unit_test_setup_teardown(a_reader_that_unpacks_gets_the_log_itself, setup, teardown),
         cmocka_unit_test_setup_teardown(each_message_has_a_lasting_id, setup, teardown),
