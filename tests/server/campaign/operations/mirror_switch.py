@@ -8,7 +8,7 @@ from harness.cluster import run, until
 from ..ledger import Must
 from . import EAST, REGIONS, WEST, Operation, stop_all
 
-STAY = ("batch-topic", "lite", "static-topic")  # the audit has to name them
+STAY = ("lite", "static-topic")  # the audit has to name them
 OLD_REGION_IS_OFF = ("mirror-audit", "mirror-silent")
 
 
@@ -17,7 +17,7 @@ class Row(Operation):
     seconds = 25
     is_random = False
     findings = OLD_REGION_IS_OFF
-    limit = "batch, lite and static topics are not mirrored, and the switch names them; users and keys are not mirrored"
+    limit = "lite and static topics are not mirrored, and the switch names them; users and keys are not mirrored"
 
     def prepare(self, trial):
         self.mirroring = ("mirror", "--from", EAST, "--to", WEST, "--topics", "*-0", "--brokers", "broker-a=west")
