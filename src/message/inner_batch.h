@@ -42,6 +42,8 @@ bool inner_batch_message(const struct inner_batch *b, const struct msg *record, 
 /* Gets a record that cannot be unpacked as one ordinary message, in the same way. Its consumers then have its bytes. */
 bool inner_batch_as_one(const struct msg *record, struct buf *properties, struct msg *out);
 
+/* The most that a compressed batch may hold when it is sent. An event loop decompresses that much in about a millisecond. */
+enum { INNER_COMPRESSED_MAX = 1 << 20 };
 /* The most that a reader decompresses. It is above any maxMessageSize, which limits a batch when it is sent. */
 enum { INNER_READ_MAX = 64 << 20 };
 

@@ -16,10 +16,12 @@ const char *const topic_message_types[] = {"NORMAL", "FIFO",  "DELAY",       "TR
                                            "LITE",   "MIXED", "UNSPECIFIED", NULL};
 
 static const char *const key_hashes[] = {KEY_HASH_JAVA, NULL};
+static const char *const only_true[] = {"true", NULL};
 
 static const struct attribute_rule of_topics[] = {
     {.name = KEY_HASH, .values = key_hashes},
     {.name = "queue.type", .values = queue_types, .fixed = true},
+    {.name = TOPIC_STREAM, .values = only_true, .fixed = true},
     {.name = "cleanup.policy", .values = policies, .fixed = true},
     {.name = "message.type", .values = topic_message_types},
     {.name = RESERVE_TIME, .kind = ATTRIBUTE_NUMBER, .min = -1, .max = INT64_MAX},

@@ -144,7 +144,8 @@ static bool read_mapping(struct arena *arena, const struct json *json, void *map
 bool topic_route_read(struct arena *arena, const struct json *json, struct topic_route *out)
 {
     *out = (struct topic_route){.order_topic_conf = json_str(json, "orderTopicConf"),
-                                .has_key_hash = str_eqz(json_str(json, "keyHash"), KEY_HASH_JAVA)};
+                                .has_key_hash = str_eqz(json_str(json, "keyHash"), KEY_HASH_JAVA),
+                                .is_stream = str_eqz(json_str(json, "stream"), "true")};
     const struct json *mappings = body_get_map(json, "topicQueueMappingByBroker");
     out->has_mappings = mappings != NULL;
     return body_is_object(json) &&
@@ -179,6 +180,8 @@ void topic_route_write(struct jw *w, const struct topic_route *r, bool strict)
     for (size_t i = 0; i < r->queue_count; i++)
         write_queue(w, &r->queues[i]);
     jw_end_array(w);
+    if (r->is_stream)
+        jw_kstr(w, "stream", STR_LIT("true"));
     if (r->has_mappings) {
         jw_kobject(w, "topicQueueMappingByBroker");
         for (size_t i = 0; i < r->mapping_count; i++) {

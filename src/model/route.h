@@ -62,6 +62,7 @@ struct topic_route {
     struct topic_queue_mapping *mappings; /* mappings of static topics, one for each broker (bname) */
     size_t mapping_count;
     bool has_key_hash; /* the topic has KEY_HASH. Crocket only */
+    bool is_stream;    /* the topic has TOPIC_STREAM on all its brokers. Crocket only */
 };
 
 /* Reads a route. Returns false if json is not an object, or when out of memory. */

@@ -28,6 +28,11 @@ bool topic_has_key_hash(const struct topic_config *c)
     return topic_attribute_get(c, STR_LIT(KEY_HASH)).len > 0;
 }
 
+bool topic_is_stream(const struct topic_config *c)
+{
+    return topic_attribute_get(c, STR_LIT(TOPIC_STREAM)).len > 0;
+}
+
 bool topic_config_eq(const struct topic_config *a, const struct topic_config *b)
 {
     if (!str_eq(a->name, b->name) || a->read_queue_nums != b->read_queue_nums ||

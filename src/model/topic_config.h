@@ -45,6 +45,9 @@ struct str topic_attribute_get(const struct topic_config *c, struct str key);
 #define KEY_HASH      "key.hash"
 #define KEY_HASH_JAVA "java"
 bool topic_has_key_hash(const struct topic_config *c);
+/* An attribute of a batch topic, whose only value is "true". Crocket's producers compress whole batches for such a topic. */
+#define TOPIC_STREAM "stream"
+bool topic_is_stream(const struct topic_config *c);
 bool topic_config_eq(const struct topic_config *a,
                      const struct topic_config *b); /* compares all members; the order of attributes does not matter */
 /* Makes a deep copy in one malloc'd block: free() it. Returns NULL when out of memory. */

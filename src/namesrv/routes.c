@@ -232,7 +232,7 @@ static bool same_queues(const struct route_queues *a, const struct route_queues 
 {
     return a->read_queue_nums == b->read_queue_nums && a->write_queue_nums == b->write_queue_nums &&
            a->perm == b->perm && a->topic_sys_flag == b->topic_sys_flag && a->is_unconfirmed == b->is_unconfirmed &&
-           a->has_key_hash == b->has_key_hash && a->has_moved == b->has_moved;
+           a->has_key_hash == b->has_key_hash && a->has_moved == b->has_moved && a->is_stream == b->is_stream;
 }
 
 /* Go's client finds the queue of a key by the order of the route. That of Java's name server is the order of a HashMap, which

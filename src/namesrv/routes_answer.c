@@ -77,6 +77,7 @@ static bool collect_route(const struct routes *r, struct arena *arena, const str
     *out = (struct topic_route){
         .queues = arena_alloc(arena, t->queue_count * sizeof *out->queues),
         .brokers = arena_alloc(arena, t->queue_count * sizeof *out->brokers),
+        .is_stream = t->queue_count > 0,
     };
     if (out->queues == NULL || out->brokers == NULL)
         return false;
@@ -85,6 +86,7 @@ static bool collect_route(const struct routes *r, struct arena *arena, const str
         struct broker_data d = route_broker_data(q->broker);
         describe_for_sdks(r, arena, &d);
         out->has_key_hash |= q->has_key_hash;
+        out->is_stream &= q->is_stream;
         if (acting && !act_as_master(arena, q, &d))
             return false;
         if (!str_is_null(zone) && !in_zone(&d, zone))

@@ -49,6 +49,7 @@ struct route_queues {
     bool is_unconfirmed; /* a slave has registered it, or its topic may have been deleted */
     bool has_key_hash;
     bool has_moved; /* it is ordered, and has QUEUE_PLACES */
+    bool is_stream;
 };
 
 /* An encoded route, kept until the topic or any broker changes. */

@@ -274,7 +274,8 @@ static bool put_topics(struct routes *r, struct route_broker *b, const struct ro
                                  c->topic_sys_flag,
                                  in->broker_id != ROUTE_MASTER_ID,
                                  topic_has_key_hash(c),
-                                 topic_attribute_get(c, STR_LIT(QUEUE_PLACES)).len > 0};
+                                 topic_attribute_get(c, STR_LIT(QUEUE_PLACES)).len > 0,
+                                 topic_is_stream(c)};
         if (!route_topic_put(r, c->name, &q) || !route_away_put(r, c))
             return false;
     }

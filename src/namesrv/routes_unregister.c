@@ -279,6 +279,7 @@ bool routes_register_topic(struct routes *r, struct str topic, const struct queu
         const struct route_queues *old = t ? route_queues_of(t, q.broker) : NULL;
         q.has_key_hash = old && old->has_key_hash; /* only brokers send attributes */
         q.has_moved = old && old->has_moved;
+        q.is_stream = old && old->is_stream;
         if (t && t->queue_count > 1 && queue_data_is_void(d))
             route_topic_drop(t, q.broker);
         else

@@ -5,9 +5,10 @@
 #include "client/admin/pinned.h"
 #include "client/admin/topic.h"
 
-/* "create" takes all but the last two, "set" all but the first two. */
+/* "create" takes all but the last two, "set" all but the first three. */
 static const struct arg_option options[] = {
     {NULL, "compact", NULL, false, "keep the last message of each key for ever"},
+    {NULL, "stream", NULL, false, "store compressed batches, which cannot be searched by id or key"},
     {NULL, "shards", "LIST", false,
      "names of its shards, such as first,two, or all (default: the three with most free space)"},
     {NULL, "queues", "N", false, "queues on each broker (of a new topic 8)"},
@@ -179,7 +180,7 @@ static int purge_or_restore(struct admin *a, struct err *err)
 static const struct admin_command commands[] = {
     {"create topic", "create a topic, with its queues, retention and order", options, OPTION_COUNT, create, OF_TOPIC,
      .notes = topic_attribute_help},
-    {"set topic", "change the queues, retention or order of a topic; the rest stays", options + 2, OPTION_COUNT, set,
+    {"set topic", "change the queues, retention or order of a topic; the rest stays", options + 3, OPTION_COUNT - 1, set,
      OF_TOPIC, .notes = topic_attribute_help},
     {"delete topic", "delete a topic and its messages; the trash keeps them for deleteGraceHours",
      OPTIONS(cluster_options), delete_topic, OF_TOPIC},

@@ -19,6 +19,7 @@ const char topic_attribute_help[] =
     "  message.type           --type, in capitals\n"
     "  cleanup.policy         DELETE, or COMPACTION for --compact; cannot be changed\n"
     "  queue.type             SimpleCQ, or BatchCQ for batches; cannot be changed\n"
+    "  stream                 true for --stream; cannot be changed\n"
     "  lite.topic.expiration  time after which its idle lite topics expire, up to 30d\n";
 
 /* A number would also make unread queues readable. */
@@ -101,6 +102,16 @@ static struct str write_compact(struct arena *a, const struct word *word, const 
     return str_eqz(SETTING(settings, "cleanup.policy"), "COMPACTION") ? STR_LIT("true") : STR_NULL;
 }
 
+static const char *read_stream(struct wording *w, const struct word *word, const char *text)
+{
+    const char *advice = word_read_bool(w, word, text);
+    if (str_eqz(SETTING(&w->wanted, TOPIC_STREAM), "true"))
+        word_put(w, "queue.type", "BatchCQ");
+    else
+        word_put(w, TOPIC_STREAM, NULL);
+    return advice;
+}
+
 static const struct word words[] = {
     {"queues", {SET_QUEUES}, word_read_number, write_queues, NULL, 1, QUEUES_MAX},
     {"retention", {RESERVE_TIME, EXPIRE_AFTER}, read_retention, write_retention, "default"},
@@ -108,6 +119,7 @@ static const struct word words[] = {
     {"key-hash", {KEY_HASH}, read_key_hash, write_key_hash},
     {"type", {"message.type"}, read_type, write_type, "default"},
     {"compact", {"cleanup.policy"}, read_compact, write_compact, "false"},
+    {"stream", {TOPIC_STREAM}, read_stream, word_write_true, "false"},
     {"paused", {SET_PAUSED}, word_read_bool, word_write_true},
 };
 const struct vocabulary topic_words = {"topics", "attributes", topic_attribute_help, words,
