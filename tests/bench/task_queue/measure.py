@@ -132,7 +132,7 @@ for _ in range(ROUNDS):
 
 release = next(RABBITMQ.parents[1].glob("lib/rabbitmq_server-*")).name.partition("-")[2]
 print(f"\nCelery {version('celery')}, RabbitMQ {release}, Crocket {crocket.__version__}\n")
-print("| Broker | Tasks/s | Tasks per second of broker CPU | Senders' CPU, µs a task | Worker's CPU, µs a task | Lone task, p50 | p99 |")
+print("| Broker | Tasks/s | Tasks per second of broker CPU | Senders' CPU, µs a task | Worker's CPU, µs a task | Lone task, p50 | Lone task, p99 |")
 print("|---|---|---|---|---|---|---|", ours.row(), theirs.row(), sep="\n")
 print(f"\nTasks per second of broker CPU: {ours.median('per_broker') / theirs.median('per_broker'):.1f} times RabbitMQ's (aim: at least 2)")
 print(f"Median delay of a lone task: {ours.delay_ms(50) / theirs.delay_ms(50):.2f} times RabbitMQ's (aim: at most 1)")
