@@ -44,7 +44,7 @@ bool inner_batch_as_one(const struct msg *record, struct buf *properties, struct
 
 /* The most that a compressed batch may hold when it is sent. An event loop decompresses that much in about a millisecond. */
 enum { INNER_COMPRESSED_MAX = 1 << 20 };
-/* The most that a reader decompresses. It is above any maxMessageSize, which limits a batch when it is sent. */
+/* The most that a reader decompresses. Earlier releases and RocketMQ have stored batches of any size. */
 enum { INNER_READ_MAX = 64 << 20 };
 
 #endif

@@ -66,6 +66,15 @@ static const char *why_hidden(struct broker *b, const struct msg *m)
                : discard_why_hidden(store_queue(b->store, m->topic, m->queue_id, false), m->queue_offset);
 }
 
+static bool refuse_search(struct str topic, struct refusal *no)
+{
+    return refuse(no, REFUSED_ILLEGAL_OPERATION,
+                  "%.*s is a stream topic, whose messages cannot be found by id or key; read it by time or offset",
+                  STR_ARG(topic));
+}
+
+/* In a stream topic the index has only the messages that were sent alone. It can find such an id, but it can neither tell
+ * that an id is absent nor list all messages with a key. */
 bool messages_query(struct broker *b, const struct caller *c, const struct message_query *q, struct buf *records,
                     struct index_reach *end, struct refusal *no)
 {
@@ -75,6 +84,10 @@ bool messages_query(struct broker *b, const struct caller *c, const struct messa
     *end = (struct index_reach){0};
     if (!caller_may(c, MAY_SUB | MAY_GET, RESOURCE_TOPIC, q->topic, no))
         return false;
+    const struct topic *t = topic_find(b->topics, q->topic);
+    const bool is_stream = t && t->stream;
+    if (is_stream && !q->unique)
+        return refuse_search(q->topic, no);
     size_t n = find_offsets(b, q, &a, &offsets, end);
     bool unreadable = false;
     int64_t deleted_at = store_deleted_at(b->store, q->topic); /* the index still has the messages of before */
@@ -86,12 +99,16 @@ bool messages_query(struct broker *b, const struct caller *c, const struct messa
         unreadable |= verdict == READ_UNREADABLE;
         if (verdict == READ_FOUND && !q->with_hidden && why_hidden(b, &view.m))
             records->len = before;
+        if (verdict == READ_FOUND && is_stream && (view.m.sys_flag & MSG_FLAG_INNER_BATCH))
+            records->len = before;
     }
     arena_free(&a);
     if (unreadable) {
         records->len = begin;
         return refuse(no, REFUSED_SYSTEM_ERROR, "a message with this key cannot be read now. Try again later");
     }
+    if (is_stream && records->len == begin)
+        return refuse_search(q->topic, no);
     return (records->len > begin && buf_ok(records)) ||
            refuse(no, REFUSED_QUERY_NOT_FOUND, "can not find message, maybe time range not correct");
 }

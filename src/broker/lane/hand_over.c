@@ -182,7 +182,7 @@ static enum rest_step take_message(struct lane_rest *h, struct cq *q, int64_t *a
     }
     if (v.m.physical_offset >= h->until)
         return STEP_DONE;
-    const struct lane_range *r = lane_of_message(&h->l->ranges, h->base, &v);
+    const struct lane_range *r = lane_of_message(h->l, h->base, &v);
     if ((h->until == LANE_OPEN || (r && !r->finished && str_eq(r->lane, h->lane->group))) && !give(h, q, *at, &v))
         return STEP_LATER;
     ++*at;

@@ -29,7 +29,7 @@ bool lane_explain(struct broker *b, struct str group, const struct msg_view *v, 
     if (!lane_divides(v->m.topic))
         return true;
     pthread_rwlock_rdlock(&b->lanes->ranges_lock);
-    const struct lane_range *r = lane_of_message(&b->lanes->ranges, base.len ? base : group, v);
+    const struct lane_range *r = lane_of_message(b->lanes, base.len ? base : group, v);
     if (r && str_eq(r->lane, group))
         out->lane_base = base;
     else if (base.len)
@@ -54,7 +54,7 @@ static bool is_unfinished(struct broker *b, struct str lane, struct str base, st
     buf_clear(record);
     enum read_verdict found = store_read_message(b->store, q, at, record, &v);
     pthread_rwlock_rdlock(&b->lanes->ranges_lock);
-    const struct lane_range *r = found == READ_FOUND ? lane_of_message(&b->lanes->ranges, base, &v) : NULL;
+    const struct lane_range *r = found == READ_FOUND ? lane_of_message(b->lanes, base, &v) : NULL;
     bool is = r ? !r->finished && str_eq(r->lane, lane) : read_must_wait(found);
     pthread_rwlock_unlock(&b->lanes->ranges_lock);
     return is;

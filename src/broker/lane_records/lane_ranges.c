@@ -2,6 +2,7 @@
 
 #include "base/log.h"
 #include "broker/broker_int.h"
+#include "broker/topic/topic_manager.h"
 #include "store/deletion.h"
 #include <errno.h>
 
@@ -155,9 +156,20 @@ static bool matches(const struct lane_range *r, const struct msg_view *v)
            (rule->percent >= 100 || percentile(r->lane, &v->m) < rule->percent) && lane_selects(&r->filter, v);
 }
 
-const struct lane_range *lane_of_message(const struct lane_ranges *all, struct str base, const struct msg_view *v)
+static bool is_stream(struct broker *b, struct str topic)
 {
+    const struct topic *t = topic_find(b->topics, topic);
+    return t && t->stream;
+}
+
+const struct lane_range *lane_of_message(const struct lanes *l, struct str base, const struct msg_view *v)
+{
+    const struct lane_ranges *all = &l->ranges;
     const struct lane_range *first = NULL;
+    /* Release 0.6.0 gives every batch to the base group. If a lane and its base group passed one under different rules,
+     * neither would get its messages. Only a stream topic is certain never to have been served by that release. */
+    if (v->is_of_batch && !is_stream(l->b, v->m.topic))
+        return NULL;
     for (size_t i = 0; i < all->count; i++) {
         const struct lane_range *r = &all->items[i];
         if (v->m.physical_offset < r->to && v->m.physical_offset >= r->from && str_eq(r->base, base) &&

@@ -76,7 +76,7 @@ void lane_ranges_free(struct lane_ranges *all);
 bool lane_ranges_are_current(const struct lanes *l, const struct cq *q);
 
 /* Returns the range of the lane that has the message; NULL: the base group has it. */
-const struct lane_range *lane_of_message(const struct lane_ranges *all, struct str base, const struct msg_view *v);
+const struct lane_range *lane_of_message(const struct lanes *l, struct str base, const struct msg_view *v);
 /* Returns whether a subscription selects the message. Compares the tags themselves, as clients do. */
 bool lane_selects(const struct message_filter *f, const struct msg_view *v);
 

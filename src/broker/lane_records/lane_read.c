@@ -178,7 +178,7 @@ static enum filter_verdict judge(const struct lane_filter *f, enum filter_verdic
         return !f->is_lane ? wanted : all->lost ? FILTER_LATER : FILTER_NO;
     if (v == NULL)
         return FILTER_NEED_RECORD;
-    const struct lane_range *r = lane_of_message(all, own->base, v);
+    const struct lane_range *r = lane_of_message(f->l, own->base, v);
     if (!f->is_lane)
         return r && lane_withholds(f->l, r, v) ? FILTER_NO : wanted;
     if (r == NULL || !str_eq(r->lane, group))

@@ -161,17 +161,17 @@ static void note_cold(struct queue_read *q, struct cq *from, int64_t offset, con
 }
 
 static void read_store(struct queue_read *q, struct cq *from, int64_t offset, uint32_t max_count,
-                       struct get_result *out)
+                       enum batches_taken takes, struct get_result *out)
 {
     struct message_filter *f = &q->filter;
-    const struct singles_request rq = {from,
-                                       offset,
-                                       max_count,
-                                       q->max_bytes,
-                                       message_filter_of(f),
-                                       f,
-                                       .takes_batches =
-                                           q->client_unpacks && message_filter_is_tag(f) && f->others == NULL};
+    const struct singles_request rq = {.q = from,
+                                       .offset = offset,
+                                       .max_count = max_count,
+                                       .max_bytes = q->max_bytes,
+                                       .filter = message_filter_of(f),
+                                       .filter_arg = f,
+                                       .filters_by_tag = f->others == NULL && message_filter_is_tag(f),
+                                       .takes = takes};
     store_get_singles(q->bl->broker->store, &rq, q->tries >= COLD_TRIES, out);
     if (__builtin_expect(out->status == GET_COLD, 0))
         note_cold(q, from, offset, out);
@@ -198,9 +198,12 @@ void queue_read(struct queue_read *q, struct cq *from, int64_t offset, uint32_t 
     uintptr_t rules =
         atomic_load_explicit(&q->group->holds, memory_order_relaxed) | (uintptr_t)q->lane | (uintptr_t)q->filter.others;
     if (__builtin_expect(rules == 0, 1)) {
-        read_store(q, from, offset, max_count, out);
+        read_store(q, from, offset, max_count, q->takes, out);
     } else if (read_hold_check(q, from, offset, &max_count, out)) {
-        (q->lane ? read_lane : read_store)(q, from, offset, max_count, out);
+        if (q->lane)
+            read_lane(q, from, offset, max_count, out);
+        else /* a whole batch would exceed the group's rate or window */
+            read_store(q, from, offset, max_count, TAKES_NO_BATCHES, out);
         read_hold_done(q, from, offset, out);
         read_hold_for_others(q, from, offset, out);
     }

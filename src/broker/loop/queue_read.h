@@ -15,6 +15,7 @@
 
 #include "broker/filter/message_filter.h"
 #include "broker/loop/loop_waiter.h"
+#include "message/batches_taken.h"
 #include "net/conn.h"
 #include "net/loop.h"
 #include "net/output_budget.h"
@@ -51,7 +52,7 @@ struct queue_read {
     struct group *group;
     struct str topic;                 /* to which the group subscribes; null for lite topics */
     bool is_pull, peeks;              /* peeks: a tool reads, so no rule of the group applies */
-    bool client_unpacks;              /* the client can unpack a batch that is stored as one record */
+    enum batches_taken takes;
     const _Atomic int64_t *in_flight; /* popped messages of the queue that is being read; may be NULL */
     struct net_ref conn;              /* of the client */
     struct net_room_wait room;

@@ -35,7 +35,7 @@ struct pull_args {
     bool has_expression;
     struct str expression, expression_type;
     int64_t sub_version;
-    bool cannot_unpack; /* the client takes a record for one message, also if it holds a batch */
+    enum batches_taken takes;
     bool compares_tags; /* the client drops messages with other tags, and its expression_type is true */
 };
 

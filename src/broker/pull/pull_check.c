@@ -297,7 +297,7 @@ bool pull_check(struct broker_loop *bl, struct net_ref conn, const struct pull_a
                 .is_pull = true,
                 .peeks = a->peeks,
                 /* Tools, the console and other servers always get single messages. */
-                .client_unpacks = t->batch && !a->cannot_unpack && !a->peeks && !group_is_system(g->name),
+                .takes = t->batch && !a->peeks && !group_is_system(g->name) ? a->takes : TAKES_NO_BATCHES,
                 .filter = filter,
                 .max_count = least(a->max_count > 0 ? a->max_count : STORE_GET_FEW,
                                    b->store_conf->maxTransferCountOnMessageInMemory),

@@ -127,6 +127,15 @@ static bool check_queue_name(struct str name, struct refusal *no)
            refuse(no, REFUSED_MESSAGE_ILLEGAL, "the name of a lite topic or light message queue is not UTF-8");
 }
 
+/* The store would leave the message out of those queues. */
+static bool check_no_stream(const struct topic *t, struct refusal *no)
+{
+    return t == NULL || !t->stream ||
+           refuse(no, REFUSED_MESSAGE_ILLEGAL,
+                  "%.*s is a stream topic, which has no lite topics or light message queues; use an ordinary topic",
+                  STR_ARG(t->name));
+}
+
 bool send_may_dispatch(const struct broker *b, const struct caller *c, struct str topic, struct str properties,
                        struct refusal *no)
 {
@@ -134,6 +143,8 @@ bool send_may_dispatch(const struct broker *b, const struct caller *c, struct st
     bool bad;
     if (!b->store_conf->enableLmq || !b->store_conf->enableMultiDispatch)
         return true;
+    if (msg_multi_names(topic, properties).len && !check_no_stream(topic_find(b->topics, topic), no))
+        return false;
     for (struct str names = msg_multi_names(topic, properties); msg_multi_next(&names, &name, &bad);)
         if (!bad && !(check_queue_name(name, no) && caller_may(c, MAY_PUB, RESOURCE_TOPIC, name, no)))
             return false;
@@ -142,7 +153,7 @@ bool send_may_dispatch(const struct broker *b, const struct caller *c, struct st
 
 bool send_check_lite_topic(const struct topic *t, const struct send_seen *s, struct refusal *no)
 {
-    if (!check_queue_name(s->lite_topic, no))
+    if (!check_no_stream(t, no) || !check_queue_name(s->lite_topic, no))
         return false;
     return msg_lite_legal(t->name, s->lite_topic) ||
            refuse(no, REFUSED_MESSAGE_ILLEGAL, MSG_LITE_ILLEGAL, STR_ARG(s->lite_topic), STR_ARG(t->name));

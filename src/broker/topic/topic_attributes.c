@@ -85,11 +85,28 @@ static bool has_both(const struct topic_config *c)
     return topic_is_batch(c) && topic_is_compacted(c);
 }
 
+/* The store adds no entries to light message queues for a batch topic, so nobody could read a lite topic of it. */
+static int check_stream(const struct topic_config *c, struct err *err)
+{
+    if (!topic_is_batch(c))
+        return err_set(err, EINVAL, "topic %.*s cannot have stream=true without queue.type=BatchCQ; use --stream",
+                       STR_ARG(c->name));
+    if (topic_is_compacted(c))
+        return err_set(err, EINVAL, "stream topic %.*s cannot be compacted: a batch has no key to compact by",
+                       STR_ARG(c->name));
+    if (topic_messages_of(c) == TOPIC_LITE)
+        return err_set(err, EINVAL, "stream topic %.*s cannot have the type lite; use an ordinary topic",
+                       STR_ARG(c->name));
+    return 0;
+}
+
 /* Refuses a topic that is both a batch topic and a compaction topic: a batch has no key. Java's broker creates such a
  * topic and accepts batches, but never delivers them: it reads compaction topics only from the compaction log, which
  * has no messages without a key. If the topic already exists, it may stay as it is. */
 static int check_together(const struct topic_config *current, const struct topic_config *c, struct err *err)
 {
+    if (topic_is_stream(c))
+        return check_stream(c, err);
     if (!has_both(c) || (current && has_both(current)))
         return 0;
     return err_set(

@@ -267,6 +267,7 @@ struct topic_entry *topic_entry_set(struct topic_manager *m, const struct topic_
     atomic_store(&e->t.multi_tag, c->filter_type == TOPIC_FILTER_MULTI_TAG);
     atomic_store(&e->t.order, c->order);
     atomic_store(&e->t.batch, topic_is_batch(c));
+    atomic_store(&e->t.stream, topic_is_stream(c));
     atomic_store(&e->t.compacted, topic_is_compacted(c));
     atomic_store(&e->t.has_key_hash, topic_has_key_hash(c));
     atomic_store(&e->t.messages, topic_messages_of(c));

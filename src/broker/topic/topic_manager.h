@@ -67,6 +67,7 @@ struct topic {
     bool system;
     bool retry, dlq;   /* the name begins with %RETRY% or %DLQ% */
     atomic_bool batch; /* the topic has queue.type=BatchCQ: a batch is stored as one record */
+    atomic_bool stream; /* TOPIC_STREAM in model/topic_config.h */
     /* For a static topic: the segments of its queues on all brokers; otherwise NULL. Mappings are freed only with the
      * manager. */
     _Atomic(const struct topic_queue_mapping *) mapping;

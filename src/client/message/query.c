@@ -87,7 +87,9 @@ int rmq_record_at(struct rmq_client *c, const char *address, int64_t offset, str
 
 /* ---- by offset id ---- */
 
-/* Returns whether the broker has a message at this offset of its log. Sets *silent if it does not answer. */
+enum { COMPRESSED_BATCH = MSG_FLAG_INNER_BATCH | MSG_FLAG_COMPRESSED };
+
+/* Returns whether the broker has a message at this offset of its log. Sets *silent if that stays unknown. */
 static bool find_at(struct rmq_client *c, struct str address, struct str broker_name, struct str topic, int64_t offset,
                     struct rmq_found *out, struct err *silent)
 {
@@ -109,6 +111,13 @@ static bool find_at(struct rmq_client *c, struct str address, struct str broker_
     }
     if (count == 0)
         return false;
+    if ((all[0].v.m.sys_flag & COMPRESSED_BATCH) == COMPRESSED_BATCH) {
+        err_fill(silent, ERR_RESP(ILLEGAL_OPERATION),
+                 "the id names a whole batch, which begins at offset %lld of queue %d of topic %.*s on %.*s",
+                 (long long)all[0].v.m.queue_offset, all[0].v.m.queue_id, STR_ARG(all[0].v.m.topic),
+                 STR_ARG(broker_name));
+        return false;
+    }
     *out = all[0];
     return true;
 }
@@ -176,6 +185,11 @@ static int ask_key(struct rmq_client *c, const char *address, const struct rmq_k
                         answer, err);
 }
 
+bool rmq_is_stream_search(const struct err *err)
+{
+    return err->code == ERR_RESP(ILLEGAL_OPERATION);
+}
+
 int rmq_find_key_on(struct rmq_client *c, const struct rmq_broker *b, const struct rmq_key_query *q,
                     struct rmq_found **out, size_t *count, struct err *err)
 {
@@ -190,7 +204,11 @@ int rmq_find_key_on(struct rmq_client *c, const struct rmq_broker *b, const stru
 int rmq_find_key_at(struct rmq_client *c, const char *address, const struct rmq_key_query *q, struct rmq_found **out,
                     size_t *count, struct err *err)
 {
-    return rmq_find_key_on(c, &(struct rmq_broker){address, STR_LIT("")}, q, out, count, err);
+    struct err why;
+    if (rmq_find_key_on(c, &(struct rmq_broker){address, STR_LIT("")}, q, out, count, &why) == 0 ||
+        rmq_is_stream_search(&why))
+        return 0;
+    return err_set(err, why.code, "%s", why.text);
 }
 
 int rmq_find_compacted_on(struct rmq_client *c, const struct rmq_broker *b, const struct rmq_key_query *q,
@@ -346,6 +364,7 @@ int rmq_find_key(struct rmq_client *c, const struct rmq_key_query *q, struct rmq
                  struct err *err)
 {
     struct rmq_brokers brokers;
+    struct err unknown = {0}; /* does not matter if another broker has the id */
     bool may_wait = !topic_is_dead_letter(q->topic) && !str_starts(q->topic, STR_LIT("RMQ_SYS_"));
     *out = NULL;
     *count = 0;
@@ -353,10 +372,14 @@ int rmq_find_key(struct rmq_client *c, const struct rmq_key_query *q, struct rmq
         return -1;
     for (size_t i = 0; i < brokers.count; i++) {
         const struct rmq_broker *b = &brokers.items[i];
-        if (rmq_find_key_on(c, b, q, out, count, err))
-            return -1;
+        struct err why;
+        if (rmq_find_key_on(c, b, q, out, count, &why)) {
+            if (!q->unique || !rmq_is_stream_search(&why))
+                return err_set(err, why.code, "%s", why.text);
+            unknown = why;
+        }
         if (may_wait) /* a user who may read the message's topic may lack the permission for a system topic */
             (void)rmq_find_waiting_on(c, b, q, out, count, IGNORED);
     }
-    return 0;
+    return *count == 0 && unknown.code ? err_set(err, unknown.code, "%s", unknown.text) : 0;
 }

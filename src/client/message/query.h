@@ -53,6 +53,8 @@ struct rmq_key_query {
 int rmq_find_key(struct rmq_client *c, const struct rmq_key_query *q, struct rmq_found **out, size_t *count,
                  struct err *err);
 
+/* Returns whether a search has failed because its topic is a stream topic, whose batches are not in the index. */
+bool rmq_is_stream_search(const struct err *err);
 /* Adds the messages with the key that one broker has in the topic. */
 int rmq_find_key_on(struct rmq_client *c, const struct rmq_broker *b, const struct rmq_key_query *q,
                     struct rmq_found **out, size_t *count, struct err *err);
@@ -64,7 +66,7 @@ int rmq_find_waiting_on(struct rmq_client *c, const struct rmq_broker *b, const 
  * client's timeout. Only Crocket's brokers from 0.2.0 on can do that. */
 int rmq_find_compacted_on(struct rmq_client *c, const struct rmq_broker *b, const struct rmq_key_query *q,
                           struct rmq_found **out, size_t *count, struct err *err);
-/* Like rmq_find_key_on, for an address. */
+/* Like rmq_find_key_on, for an address, and for an id that was stored alone: a stream topic can be searched for that. */
 int rmq_find_key_at(struct rmq_client *c, const char *address, const struct rmq_key_query *q, struct rmq_found **out,
                     size_t *count, struct err *err);
 

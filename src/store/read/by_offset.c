@@ -26,6 +26,7 @@ static enum read_verdict copy_message(struct store *s, struct cq *q, int64_t off
         return READ_UNREADABLE;
     bool is_unpacked = g->segment->log == NULL; /* then its batch has been checked */
     if (msg_decode(out->data + before, g->len, view) == MSG_OK && (is_unpacked || store_record_intact(s, view))) {
+        view->is_of_batch = is_unpacked;
         /* In a light message queue the offset is another one than the record's own. */
         int64_t named = msg_is_lmq(cq_topic(q)) && !str_eq(view->m.topic, cq_topic(q))
                             ? msg_multi_offset(view->m.topic, view->m.properties, cq_topic(q))

@@ -11,7 +11,7 @@ enum {
     /* A filter examines more messages than it selects, but an event loop does not wait for more than these. */
     FILTER_COUNT = 256,
     FILTER_BYTES = 256 << 10,
-    EXAMINED_BYTES_MAX = 4 << 20,
+    EXAMINED_BYTES_MAX = 512 << 10,
 };
 
 struct singles_reader {
@@ -71,7 +71,7 @@ static bool offer(struct singles_reader *u, const struct msg_view *v, const uint
 
 static bool offer_message(struct singles_reader *u, const struct msg *m, int64_t next)
 {
-    const struct msg_view v = {.m = *m, .size = (uint32_t)msg_record_size(m)};
+    const struct msg_view v = {.m = *m, .size = (uint32_t)msg_record_size(m), .is_of_batch = true};
     return offer(u, &v, NULL, 1, next);
 }
 
@@ -110,28 +110,41 @@ static bool offer_messages(struct singles_reader *u, const struct msg_view *reco
     return more;
 }
 
+/* Returns whether the filter's verdict on the record holds for all its messages. */
+static bool is_judged_whole(const struct singles_request *rq, const struct msg *batch)
+{
+    return rq->filter == NULL || (rq->filters_by_tag && msg_tags_code(batch->properties));
+}
+
+/* A batch that begins before the offset would give the reader messages that it has had. */
 static bool stays_whole(const struct singles_request *rq, const struct msg *batch)
 {
-    return rq->takes_batches && !(batch->sys_flag & MSG_FLAG_COMPRESSED) &&
-           (rq->filter == NULL || msg_tags_code(batch->properties));
+    const enum batches_taken needed = batch->sys_flag & MSG_FLAG_COMPRESSED ? TAKES_ALL_BATCHES : TAKES_PLAIN_BATCHES;
+    return rq->takes >= needed && batch->queue_offset >= rq->offset && is_judged_whole(rq, batch);
 }
 
 static bool offer_record(struct singles_reader *u, struct msg_view *v, const uint8_t *stored)
 {
     const bool is_batch = v->m.sys_flag & MSG_FLAG_INNER_BATCH;
+    /* A batch that is unpacked is checked once, when it enters the cache. */
+    const bool needs_check = !is_batch || stays_whole(u->rq, &v->m);
     int32_t messages = 1;
     if (is_batch)
         msg_inner_batch(v->m.properties, &v->m.queue_offset, &messages);
     /* No checksum covers the header, which may contradict the queue. */
     if (v->m.queue_offset < 0 || v->m.queue_offset > u->out->next_offset ||
-        u->out->next_offset - v->m.queue_offset >= messages || (!is_batch && !store_record_intact(u->s, v))) {
+        u->out->next_offset - v->m.queue_offset >= messages || (needs_check && !store_record_intact(u->s, v))) {
         suspect_next(u);
         return false;
     }
     const int64_t end = v->m.queue_offset + messages;
-    if (is_batch && !stays_whole(u->rq, &v->m))
-        return offer_messages(u, v, end);
-    return offer(u, v, stored, messages, end);
+    if (!is_batch || stays_whole(u->rq, &v->m))
+        return offer(u, v, stored, messages, end);
+    if (is_judged_whole(u->rq, &v->m) && judge(u->rq, v, messages) == FILTER_NO && store_record_intact(u->s, v)) {
+        u->out->next_offset = end;
+        return true;
+    }
+    return offer_messages(u, v, end);
 }
 
 static void offer_ranges(struct singles_reader *u)

@@ -5,6 +5,7 @@
 #ifndef CROCKET_STORE_READ_SINGLES_H
 #define CROCKET_STORE_READ_SINGLES_H
 
+#include "message/batches_taken.h"
 #include "store/store.h"
 
 struct singles_request {
@@ -13,9 +14,8 @@ struct singles_request {
     uint32_t max_count, max_bytes;
     store_filter_fn filter; /* sees single messages; may be NULL */
     void *filter_arg;
-    /* The reader unpacks uncompressed batches itself, and the filter looks only at tags. Such a batch is returned as it is
-     * stored, even if the offset is inside it, unless the filter has to look at the tag of each message. */
-    bool takes_batches;
+    bool filters_by_tag; /* the filter looks only at tags, so the tag of a batch decides for all its messages */
+    enum batches_taken takes;
 };
 
 /* Like store_get, for a queue of either kind. Unpacked messages are in a range that has memory, but no file: its fd is -1. */

@@ -128,7 +128,6 @@ static void handle_pull(struct grpc_call *c, const void *request)
         .suspend = wait_ms > 0,
         .suspend_ms = wait_ms < most_ms ? wait_ms : most_ms,
         .has_expression = true,
-        .cannot_unpack = true,
         .expression = filter && filter->expression.len ? filter->expression : STR_LIT("*"),
         .expression_type = filter && filter->type == PB_FILTER_SQL ? STR_LIT("SQL92") : STR_LIT("TAG"),
     };
