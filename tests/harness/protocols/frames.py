@@ -4,10 +4,13 @@ import json
 import re
 import socket
 import struct
+import zlib
+from compression import zstd
 
 from . import Refused, is_readable
 
 RESPONSE, ONE_WAY = 1, 2
+COMPRESSED, ZSTD, INNER_BATCH = 0x1, 0x200, 0xC0  # system flags of a record
 PATIENCE_S = 6
 ANY_CODE = range(-(2**15), 2**15)
 
@@ -59,6 +62,8 @@ def records(data):
         text = rest[rest[0] + 3 :].decode()
         properties = dict(pair.split("\x01") for pair in text.split("\x02") if pair)
         body = data[88 : 88 + length]
+        if "INNER_NUM" in properties and flags & COMPRESSED:
+            body = (zstd if flags & 0x700 == ZSTD else zlib).decompress(body)
         for one in entry_bodies(body) if "INNER_NUM" in properties else [body]:
             yield dict(body=one.decode(), queue=queue, offset=offset, place=place, stored=stored, properties=properties)
         data = data[size:]

@@ -2,6 +2,7 @@
 
 import json
 import uuid
+from compression import zstd
 from typing import NamedTuple
 
 from . import Message, Refused, frames, now_ms
@@ -92,6 +93,12 @@ class Remoting:
     def send_batch(self, topic, bodies):
         batch = frames.entries((body, dict(UNIQ_KEY=uuid.uuid4().hex.upper())) for body in bodies)
         self.put(SEND_BATCH, topic, batch, dict(UNIQ_KEY=uuid.uuid4().hex.upper()))
+
+    def send_compressed(self, topic, bodies):
+        """Sends one compressed batch, as libcrocket does to a stream topic."""
+        batch = frames.entries((body, dict(UNIQ_KEY=uuid.uuid4().hex.upper())) for body in bodies)
+        properties = dict(UNIQ_KEY=uuid.uuid4().hex.upper(), INNER_NUM=len(bodies))
+        self.put(SEND, topic, zstd.compress(batch), properties, frames.INNER_BATCH | frames.COMPRESSED | frames.ZSTD)
 
     def recall(self, message):
         broker, fields, _ = message.handle

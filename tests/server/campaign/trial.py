@@ -146,7 +146,7 @@ class Trial:
             for kind, module in KINDS.items()
             for protocol in module.Case.protocols + (module.Case.libraries() if self.options.long else ())
             if not self.options.only or {kind, protocol} & set(self.options.only)
-            if kind not in self.operation.left_out
+            if not any(kind in one.left_out for one in self.operations if one is self.operation or one.needs_older)
             if self.operation.moves_topics or not module.Case.needs_move
             if not (self.options.defaults and {kind, protocol} & NEED_SETTINGS)
         ]

@@ -13,11 +13,12 @@ from harness.servers import NAMES, crocket, page, printed, servers
 
 COMPRESSED, INNER_BATCH = 0x301, 0xC0
 JAVA_4_9, JAVA_5 = 409, 501
+BATCH_TOPIC = "--attribute queue.type=BatchCQ"
 BODIES = ["single", *(f"m{n}" for n in range(1, 81))]  # m1 to m40 are one plain batch, and the others a compressed one
 
 
-def create(topic):
-    until(lambda: crocket(f"admin updateTopic -b 127.0.0.1:10911 -t {topic} -r 1 -w 1 -a +queue.type=BatchCQ", check=False).returncode == 0, 30, "it is created")
+def create(topic, kind):
+    until(lambda: crocket(f"create topic {topic} --queues 1 {kind}", check=False).returncode == 0, 30, "it is created")
     until(lambda: client.brokers(topic), 30, "the topic has a route")
 
 
@@ -52,10 +53,11 @@ def bodies(messages):
     return [message.body for message in messages]
 
 
-def pull(version, kind="TAG", expression="*", offset=0):
+def pull(version, kind="TAG", expression="*", offset=0, language="JAVA"):
     """Reads the queue to its end."""
     broker, got = client.writer("stream"), []
     client.connections[broker.address].version = version
+    client.connections[broker.address].language = language
     while offset < len(BODIES):
         fields = dict(consumerGroup="pulls", topic="stream", queueId=0, queueOffset=offset, maxMsgNums=7, sysFlag=4, commitOffset=0)
         fields |= dict(suspendTimeoutMillis=0, subVersion=1, subscription=expression, expressionType=kind)
@@ -64,17 +66,23 @@ def pull(version, kind="TAG", expression="*", offset=0):
         offset = int(response["nextBeginOffset"])
         got += frames.records(body)
     client.connections[broker.address].version = JAVA_5
+    client.connections[broker.address].language = "JAVA"
     return got
 
 
+def are_whole(records):
+    assert [record["body"] for record in records] == BODIES[-len(records) :]
+    return ["INNER_NUM" in record["properties"] for record in records]
+
+
 def a_batch_is_checked():
-    large = zlib.compress(frames.entries([("x" * (5 << 20), {})]))
+    large = zlib.compress(frames.entries([("x" * (1 << 20), {})]))
     for body, count, flags, why in (
         (entries(range(3)), 2, INNER_BATCH, "INNER_NUM"),
         (zlib.compress(entries(range(3))), 4, INNER_BATCH | COMPRESSED, "INNER_NUM"),
         (entries(range(3)), 3, INNER_BATCH | COMPRESSED, "malformed"),
         (zlib.compress(frames.entries([("x", {})] * 32768)), 32768, INNER_BATCH | COMPRESSED, "32767"),
-        (large, 1, INNER_BATCH | COMPRESSED, "more than 4194304 bytes after decompression"),
+        (large, 1, INNER_BATCH | COMPRESSED, "more than 1048576 bytes after decompression"),
     ):
         try:
             send_packed("stream", body, count, flags)
@@ -89,10 +97,10 @@ def pulls_get_single_messages():
     assert [(record["offset"], record["body"]) for record in old] == list(enumerate(BODIES)), old
     assert [record["properties"]["UNIQ_KEY"] for record in old[1:]] == [f"ID{n}" for n in range(1, 81)]
     assert [record["body"] for record in pull(JAVA_4_9, offset=38)] == BODIES[38:]
-    # Version 5 gets the plain batch as it is stored.
-    new = pull(JAVA_5)
-    assert [record["body"] for record in new] == BODIES
-    assert ["INNER_NUM" in record["properties"] for record in new] == [False] + [True] * 40 + [False] * 40
+    # Java 5 gets both batches as they are stored, and libcrocket 0.6.0 only the plain one. Nobody gets messages before its offset.
+    assert are_whole(pull(JAVA_5)) == [False] + [True] * 80
+    assert are_whole(pull(JAVA_5, language="CPP")) == [False] + [True] * 40 + [False] * 40
+    assert are_whole(pull(JAVA_5, offset=38)) == [False] * 3 + [True] * 40
     for version in JAVA_4_9, JAVA_5:
         assert [record["offset"] for record in pull(version, "TAG", "t3")] == list(range(3, 81, 10))
         assert [record["offset"] for record in pull(version, "SQL92", "n > 38 AND n < 43")] == [39, 40, 41, 42]
@@ -138,30 +146,86 @@ def commands_show_single_messages():
         assert shown and all(item["text"] == f"m{item['offset']}" for item in shown) and max(item["offset"] for item in shown) == 80, shown
 
 
-def a_lane_takes_single_messages():
-    def lane_is_open():
-        list(client.consume("lanes", "blue"))
-        return any(row["state"] == "open" for row in printed("admin laneStatus -g blue").get("lanes", ()))
+def open_lane(topic, kind):
+    def is_open():
+        list(client.consume(topic, f"{topic}-blue"))
+        return any(row["state"] == "open" for row in printed(f"admin laneStatus -g {topic}-blue").get("lanes", ()))
 
-    create("lanes")
-    crocket("create group base")
-    crocket("create group blue --lane-of base --lane-match odd=1")
-    client.join("lanes", "base")
-    until(lane_is_open, 30, "the lane opens")
-    fill("lanes")
-    assert bodies(gather(lambda: client.consume("lanes", "base"), 41)) == BODIES[::2]
-    assert bodies(gather(lambda: client.consume("lanes", "blue", most=10), 10)) == BODIES[1:20:2]
-    crocket("admin deleteSubGroup -c DefaultCluster -g blue --yes")
-    assert sorted(bodies(gather(lambda: client.retries("lanes", "base"), 30))) == sorted(BODIES[21::2])
+    create(topic, kind)
+    crocket(f"create group {topic}")
+    crocket(f"create group {topic}-blue --lane-of {topic} --lane-match odd=1")
+    client.join(topic, topic)
+    until(is_open, 30, "the lane opens")
+    fill(topic)
+
+
+def a_lane_takes_single_messages_of_a_stream():
+    open_lane("lanes", "--stream")
+    assert bodies(gather(lambda: client.consume("lanes", "lanes"), 41)) == BODIES[::2]
+    assert bodies(gather(lambda: client.consume("lanes", "lanes-blue", most=10), 10)) == BODIES[1:20:2]
+    crocket("admin deleteSubGroup -c DefaultCluster -g lanes-blue --yes")
+    assert sorted(bodies(gather(lambda: client.retries("lanes", "lanes"), 30))) == sorted(BODIES[21::2])
+
+
+def other_batches_stay_with_the_base_group():
+    """Release 0.6.0 divides them in this way, and an upgrade must not change who has to consume a message."""
+    open_lane("old", BATCH_TOPIC)
+    assert bodies(gather(lambda: client.consume("old", "old"), 81)) == BODIES
+    assert not list(client.consume("old", "old-blue"))
+
+
+def a_rate_is_not_exceeded_by_a_batch():
+    crocket("create group slow --rate 5/s")
+    crocket("reset group slow --topic stream --to start")
+    assert len(gather(lambda: client.consume("stream", "slow"), 2)) < 41
+
+
+def fails(command, why):
+    result = crocket(command, check=False)
+    assert result.returncode and why in result.stdout + result.stderr, result
+
+
+def a_stream_refuses_what_it_lacks():
+    create("clicks", "--stream")
+    fill("clicks")
+    single = client.send("clicks", "alone", key="k").handle[2]
+    until(lambda: crocket(f"where {single}", check=False).returncode == 0, 30, "a message that was sent alone is found")
+    fails("where ID45 -t clicks", "cannot be searched by id or key")
+    fails("admin queryMsgByKey -t clicks -k k", "is a stream topic")
+    fails("admin queryMsgByUniqueKey -t clicks -i ID45", "is a stream topic")
+    fails("create topic both --stream --compact", "both")
+    fails("create topic lite --stream --type lite", "cannot have the type lite")
+    fails("create topic half --attribute stream=true", "use --stream")
+    fails("set topic stream --attribute stream=true", "unchangeable")
+    try:
+        client.send("clicks", "lite", lite="one")
+    except Refused as refusal:
+        assert "is a stream topic" in str(refusal), refusal
+    else:
+        raise AssertionError("a stream topic has taken a message for a lite topic")
+    assert "stream: true" in crocket("export").stdout
+
+
+def a_stream_keeps_delays_and_transactions():
+    create("mixed", "--stream")
+    crocket("create group mixed")
+    client.send("mixed", "delayed", at_ms=now_ms() + 1000)
+    client.end_transaction(client.send("mixed", "committed", half=True), True)
+    client.send_compressed("mixed", ["a", "b"])
+    assert sorted(bodies(gather(lambda: client.consume("mixed", "mixed"), 4))) == ["a", "b", "committed", "delayed"]
 
 
 servers.start("server", "server --http-port 8085", enablePropertyFilter="true", grpcClientConsumerMinLongPollingTimeoutMillis=10)
 client, sdk, web = Remoting(NAMES), Grpc(NAMES), Http(lambda: ["127.0.0.1:8085"])
-create("stream")
+create("stream", BATCH_TOPIC)
 a_batch_is_checked()
 fill("stream")
 pulls_get_single_messages()
 one_message_is_sent_back()
 pops_acknowledge_each_message()
 commands_show_single_messages()
-a_lane_takes_single_messages()
+a_rate_is_not_exceeded_by_a_batch()
+a_lane_takes_single_messages_of_a_stream()
+other_batches_stay_with_the_base_group()
+a_stream_refuses_what_it_lacks()
+a_stream_keeps_delays_and_transactions()

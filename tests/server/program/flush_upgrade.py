@@ -1,4 +1,7 @@
-"""A cluster of 0.6.0, which does not wait for the disk, upgrades machine by machine. No send fails, and no message is lost."""
+"""A cluster of 0.6.0, which does not wait for the disk, upgrades machine by machine. No send fails, and no message is lost.
+
+Stream topics are refused until the last machine is upgraded.
+"""
 # label: patient
 
 import threading
@@ -26,6 +29,7 @@ with ThreadPoolExecutor() as pool:
     sending = pool.submit(keep_sending)
     try:
         for number in 1, 2, 3:
+            assert "needs Crocket 0.7.0 on all servers" in crocket("create topic clicks --stream", check=False).stderr
             assert servers[number].end() == 0
             start_machine(number, slowMasterStepsAside=False).wait_until_ready()
             await_in_sync()
@@ -33,4 +37,5 @@ with ThreadPoolExecutor() as pool:
     finally:
         enough.set()
 assert sending.result() and set(sending.result()) <= set(stored("orders"))
+crocket("create topic clicks --stream")
 will_say("^Nothing found", "doctor")

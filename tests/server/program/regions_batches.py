@@ -1,4 +1,4 @@
-"""The mirror copies the single messages of a batch topic, and a group goes on in the other region inside a batch."""
+"""The mirror copies the single messages of a stream topic, and a group goes on in the other region inside a batch."""
 
 import uuid
 import zlib
@@ -20,7 +20,7 @@ def send_batch(client, first, last, compressed):
 
 east.start()
 west.start()
-east.topic("orders", "-a +queue.type=BatchCQ")
+east.topic("orders", "-a +queue.type=BatchCQ,+stream=true")
 in_east, in_west = Remoting(str(east)), Remoting(str(west))
 until(lambda: in_east.brokers("orders"), 30, "the topic has a route")
 crocket(f"create group readers -n {east}")

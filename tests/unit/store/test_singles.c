@@ -133,7 +133,7 @@ static void a_filter_sees_each_message(void **state)
     struct get_result r;
     put_batch(false);
     put_batch(true);
-    expect((struct singles_request){queue(), 0, 3, 1 << 20, every_seventh, .takes_batches = true}, 7);
+    expect((struct singles_request){queue(), 0, 3, 1 << 20, every_seventh, .takes = TAKES_PLAIN_BATCHES}, 7);
     store_get_singles(f.s, &(struct singles_request){queue(), 8, 3, 1 << 20, every_seventh, &stop}, true, &r);
     assert_int_equal(r.status, GET_NO_MATCHED_MESSAGE);
     assert_int_equal(r.next_offset, stop);
@@ -145,11 +145,22 @@ static void a_reader_that_unpacks_gets_the_log_itself(void **state)
     struct get_result r;
     put_batch(false);
     put_batch(true);
-    store_get_singles(f.s, &(struct singles_request){queue(), 0, 32, 1 << 20, .takes_batches = true}, true, &r);
+    store_get_singles(f.s, &(struct singles_request){queue(), 0, 32, 1 << 20, .takes = TAKES_PLAIN_BATCHES}, true, &r);
     assert_int_equal(r.count, MESSAGES);
     assert_true(r.ranges[0].fd >= 0);
     store_release(f.s, &r);
-    expect((struct singles_request){queue(), MESSAGES, 32, 1 << 20, .takes_batches = true}, 1);
+    expect((struct singles_request){queue(), MESSAGES, 32, 1 << 20, .takes = TAKES_PLAIN_BATCHES}, 1);
+}
+
+static void a_compressed_batch_stays_whole_only_from_its_beginning(void **state)
+{
+    struct get_result r;
+    put_batch(true);
+    store_get_singles(f.s, &(struct singles_request){queue(), 0, 32, 1 << 20, .takes = TAKES_ALL_BATCHES}, true, &r);
+    assert_int_equal(r.count, MESSAGES);
+    assert_true(r.ranges[0].fd >= 0);
+    store_release(f.s, &r);
+    expect((struct singles_request){queue(), 1, 32, 1 << 20, .takes = TAKES_ALL_BATCHES}, 1);
 }
 
 static void each_message_has_a_lasting_id(void **state)
@@ -187,6 +198,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_damaged_batch_gets_no_new_checksums, setup, teardown),
         cmocka_unit_test_setup_teardown(a_filter_sees_each_message, setup, teardown),
         cmocka_unit_test_setup_teardown(a_reader_that_unpacks_gets_the_log_itself, setup, teardown),
+        cmocka_unit_test_setup_teardown(a_compressed_batch_stays_whole_only_from_its_beginning, setup, teardown),
         cmocka_unit_test_setup_teardown(each_message_has_a_lasting_id, setup, teardown),
         cmocka_unit_test_setup_teardown(a_malformed_batch_is_one_message, setup, teardown),
     };

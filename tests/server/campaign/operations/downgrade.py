@@ -8,7 +8,11 @@ class Row(Operation):
     seconds = 16
     is_random = False
     needs_older = True
-    limit = "after its start, release 0.1.0 lets lower priorities pass those that it is still loading from disk; it delivers purged and expired messages again"
+    left_out = ("stream",)
+    limit = (
+        "stream topics have to be deleted first; after its start, release 0.1.0 lets lower priorities pass those that it is still loading from disk; "
+        "it delivers purged and expired messages again"
+    )
 
     def run(self, trial):
         for machine in trial.servers():

@@ -9,6 +9,8 @@ class Row(Operation):
     seconds = 16
     is_random = False
     needs_older = True
+    left_out = ("stream",)
+    limit = "a stream topic cannot be created before the upgrade is complete"
 
     def prepare(self, trial):
         for machine in trial.servers():
