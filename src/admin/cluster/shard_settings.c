@@ -8,6 +8,7 @@
 #include "client/admin/settings/settings.h"
 #include "client/scratch.h"
 #include "client/shared_settings.h"
+#include "model/equal_keys.h"
 
 #include <errno.h>
 
@@ -51,38 +52,17 @@ static bool is_same_list(struct str x, struct str y)
     return str_item_count(x, ';') == str_item_count(y, ';');
 }
 
-/* These keys decide what is kept, and who may do what. */
 static int check_keys(const struct rmq_copy *r, struct str config, struct str wanted, const struct json *shared,
                       struct err *err)
 {
-    static const struct {
-        const char *name;
-        bool needs_restart;
-    } keys[] = {{"brokerClusterName", true},
-                {"authenticationEnabled", true},
-                {"authorizationEnabled", true},
-                {"aclEnable", true},
-                {"flushDiskType"},
-                {"allAckInSyncStateSet"},
-                {"fileReservedTime"},
-                {"deleteGraceHours"},
-                {"cleanFileForciblyEnable"},
-                {"maxMessageSize"},
-                {"timerMaxDelaySec"},
-                {"messageDelayLevel"},
-                {"autoCreateTopicEnable"},
-                {"autoCreateSubscriptionGroup"},
-                {"enableLmq"},
-                {"enablePropertyFilter"},
-                {"tieredStoreEnable", true}};
-    for (size_t i = 0; i < sizeof keys / sizeof keys[0]; i++) {
-        const struct str there = rmq_config_value(config, keys[i].name), here = rmq_config_value(wanted, keys[i].name);
-        const struct json *entry = json_get(shared, keys[i].name);
-        if (!str_eq(there, here) && (keys[i].needs_restart || entry == NULL || !is_copied(entry)))
+    for (const struct equal_key *k = equal_keys; k->name; k++) {
+        const struct str there = rmq_config_value(config, k->name), here = rmq_config_value(wanted, k->name);
+        const struct json *entry = json_get(shared, k->name);
+        if (!str_eq(there, here) && (k->kind == EQUAL_AT_START || entry == NULL || !is_copied(entry)))
             return err_set(err, EINVAL,
                            "%.*s has %s=%.*s, and the cluster %.*s. Give the new machines the same value in their "
                            "configuration file, and restart them",
-                           STR_ARG(r->address), keys[i].name, STR_ARG(there), STR_ARG(here));
+                           STR_ARG(r->address), k->name, STR_ARG(there), STR_ARG(here));
     }
     return 0;
 }
