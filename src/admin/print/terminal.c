@@ -4,7 +4,7 @@
 #include "admin/print/safe_text.h"
 #include "admin/print/screen.h"
 #include "base/need.h"
-#include "base/utf8.h"
+#include "base/wrap.h"
 #include "os/clock.h"
 
 #include <assert.h>
@@ -77,35 +77,11 @@ void terminal_add_cell(struct terminal *t, const struct column *column, const st
     buf_add_lit(&t->cells, "\n");
 }
 
-/* Returns the bytes of the text that fit into *width columns, and sets that to what they take. Chinese, Japanese, Korean and
- * emoji take two. */
-static size_t fitting(struct str text, size_t *width)
-{
-    size_t used = 0, len = 0;
-    while (len < text.len) {
-        uint32_t cp;
-        const size_t n = utf8_decode(str_skip(text, len), &cp);
-        assert(n > 0); /* the text is escaped */
-        const bool is_wide = (cp >= 0x2E80 && cp <= 0xD7A3) || (cp >= 0xFF00 && cp <= 0xFF60) || cp >= 0x1F300;
-        if (used + 1 + is_wide > *width)
-            break;
-        used += 1u + is_wide;
-        len += n;
-    }
-    *width = used;
-    return len;
-}
-
 /* Takes from the front of a cell what fits on one line, and adds that with its padding. */
 static void add_piece(struct buf *line, struct str *rest, size_t width, bool is_right, const char *colour)
 {
-    size_t used = width;
-    struct str piece = str_make(rest->ptr, fitting(*rest, &used));
-    const char *space = piece.len < rest->len ? memrchr(piece.ptr, ' ', piece.len + 1) : NULL;
-    if (space)
-        piece.len = fitting(str_make(piece.ptr, (size_t)(space - piece.ptr)), &used);
-    *rest = str_skip(*rest, piece.len + (space != NULL));
-    const int pad = (int)(width - used);
+    const struct str piece = wrap_line(rest, width, LONG_WORDS_BREAK);
+    const int pad = (int)(width - text_columns(piece));
     colour = piece.len ? colour : "";
     buf_printf(line, "%*s%s%.*s%s%*s", is_right ? pad : 0, "", colour, STR_ARG(piece), *colour ? SCREEN_PLAIN : "",
                GAP + (is_right ? 0 : pad), "");
@@ -134,8 +110,7 @@ static void measure(struct table_layout *l)
     struct str rest = buf_str(&l->terminal->cells), cell;
     bool is_needed[COLUMNS_MAX] = {0};
     for (size_t i = 0; rest.len && str_split(&rest, '\n', &cell); i = (i + 1) % l->count) {
-        size_t width = SIZE_MAX;
-        fitting(cell, &width);
+        const size_t width = text_columns(cell);
         if (width > l->widths[i])
             l->widths[i] = width;
         is_needed[i] |= !(l->columns[i].look & IS_RARE) || !is_usual(cell);

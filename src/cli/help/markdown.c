@@ -1,17 +1,10 @@
 /* Knows as much of Markdown as the pages of docs/ use. */
 #include "base/arena.h"
 #include "base/need.h"
+#include "base/wrap.h"
 #include "cli/help/manual.h"
 
 #include <ctype.h>
-
-static size_t width_of(struct str s)
-{
-    size_t n = 0;
-    for (size_t i = 0; i < s.len; i++)
-        n += (s.ptr[i] & 0xC0) != 0x80; /* bytes that continue a character of UTF-8 */
-    return n;
-}
 
 /* ---- marks inside of a line. The add functions return how many bytes of s they have read; 0: it is none ---- */
 
@@ -105,23 +98,6 @@ static void add_spaces(struct buf *out, size_t n)
     buf_printf(out, "%*s", (int)n, "");
 }
 
-/* Takes the words from the front of *rest that fit in a line, at least one. */
-static struct str take_line(struct str *rest, size_t width)
-{
-    size_t end = 0, columns = 0;
-    for (size_t i = 0; i < rest->len; i++) {
-        const char *space = memchr(rest->ptr + i, ' ', rest->len - i);
-        const size_t next = space ? (size_t)(space - rest->ptr) : rest->len;
-        columns += width_of(str_make(rest->ptr + i, next - i)) + (end > 0);
-        if (end > 0 && columns > width)
-            break;
-        end = i = next;
-    }
-    const struct str line = str_make(rest->ptr, end);
-    *rest = str_skip(*rest, end + 1);
-    return line;
-}
-
 /* ---- tables ---- */
 
 enum { CELLS = 8, LEGIBLE = 30 /* columns for text of more than three lines */ };
@@ -148,7 +124,7 @@ static size_t longest_word(struct str text)
 {
     size_t longest = 0;
     for (struct str word; (word = str_word(&text)).len > 0;)
-        longest = width_of(word) > longest ? width_of(word) : longest;
+        longest = text_columns(word) > longest ? text_columns(word) : longest;
     return longest;
 }
 
@@ -171,7 +147,7 @@ static bool fit_columns(const struct table_row *rows, size_t n, size_t width, si
     size_t widest[CELLS] = {0}, sum = 0, last = 0;
     for (size_t c = 0; c < CELLS; c++) {
         for (size_t r = 0; r < n; r++) {
-            const size_t all = width_of(rows[r].cell[c]), word = longest_word(rows[r].cell[c]);
+            const size_t all = text_columns(rows[r].cell[c]), word = longest_word(rows[r].cell[c]);
             widest[c] = all > widest[c] ? all : widest[c];
             columns[c] = word > columns[c] ? word : columns[c];
         }
@@ -189,13 +165,13 @@ static void add_row(struct buf *out, struct table_row row, const size_t columns[
         size_t behind = 0; /* columns that are still empty in front of the next cell */
         more = false;
         for (size_t c = 0; c < CELLS && columns[c]; c++) {
-            const struct str line = take_line(&row.cell[c], columns[c]);
+            const struct str line = wrap_line(&row.cell[c], columns[c], LONG_WORDS_STAY);
             if (line.len) {
                 add_spaces(out, behind);
                 buf_add_str(out, line);
                 behind = 0;
             }
-            behind += columns[c] + 2 - (width_of(line) < columns[c] ? width_of(line) : columns[c]);
+            behind += columns[c] + 2 - (text_columns(line) < columns[c] ? text_columns(line) : columns[c]);
             more |= row.cell[c].len > 0;
         }
         buf_add_lit(out, "\n");
@@ -210,27 +186,18 @@ static bool is_empty(const struct table_row *row)
     return n == 0;
 }
 
-static void add_wrapped(struct buf *out, struct str text, size_t indent, size_t width)
-{
-    for (bool first = true; text.len; first = false) {
-        add_spaces(out, first ? 0 : indent);
-        buf_add_str(out, take_line(&text, width - indent));
-        buf_add_lit(out, "\n");
-    }
-}
-
 /* Adds a row that is too wide for a line: its first cell, and below it the others with their titles. */
 static void add_record(struct buf *out, const struct table_row *titles, const struct table_row *row, size_t width)
 {
     struct buf text = {0};
-    add_wrapped(out, row->cell[0], 0, width);
+    wrap_add(out, row->cell[0], 0, width);
     for (size_t c = 1; c < CELLS; c++) {
         if (row->cell[c].len == 0)
             continue;
         buf_clear(&text);
         buf_printf(&text, "%.*s: %.*s", STR_ARG(titles->cell[c]), STR_ARG(row->cell[c]));
         add_spaces(out, 4);
-        add_wrapped(out, need_text(&text), 4, width);
+        wrap_add(out, need_text(&text), 4, width);
     }
     buf_free(&text);
 }
@@ -284,7 +251,7 @@ static void end_block(struct markdown *m)
         add_inline(&plain, need_text(&m->text));
         add_spaces(m->out, m->indent - m->mark.len);
         buf_add_str(m->out, m->mark);
-        add_wrapped(m->out, need_text(&plain), m->indent, m->width);
+        wrap_add(m->out, need_text(&plain), m->indent, m->width);
     }
     buf_free(&plain);
     buf_clear(&m->text);
@@ -306,7 +273,7 @@ static void add_heading(struct markdown *m, struct str line)
 {
     const size_t level = (size_t)(strchr(line.ptr, ' ') - line.ptr), begin = m->out->len;
     add_inline(m->out, str_trim(str_skip(line, level)));
-    const size_t width = width_of(str_skip(buf_str(m->out), begin));
+    const size_t width = text_columns(str_skip(buf_str(m->out), begin));
     buf_add_lit(m->out, "\n");
     for (size_t i = 0; i < width; i++)
         buf_add_byte(m->out, (uint8_t)(level == 1 ? '=' : level == 2 ? '-' : '.'));

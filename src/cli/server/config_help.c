@@ -2,6 +2,7 @@
  * needs no change in this file. */
 #include "cli/server/config_help.h"
 
+#include "base/wrap.h"
 #include "broker/broker_conf.h"
 #include "cli/server/container_conf.h"
 #include "controller/controller_conf.h"
@@ -125,28 +126,10 @@ static void add_values(struct buf *out, const struct conf_key *k)
 
 /* ---- crocket server --help KEY ---- */
 
-static void add_wrapped(struct buf *out, const char *text)
-{
-    struct str rest = str_from(text), word;
-    size_t column = 0;
-    while (str_split(&rest, ' ', &word)) {
-        if (column == 0 || column + 1 + word.len > WIDTH) {
-            buf_printf(out, "%s    ", column ? "\n" : "");
-            column = 4;
-        } else {
-            buf_add_byte(out, ' ');
-            column++;
-        }
-        buf_add_str(out, word);
-        column += word.len;
-    }
-    buf_add_byte(out, '\n');
-}
-
 static void explain(struct buf *out, const struct documented_conf *s, const struct conf_key *k)
 {
-    buf_printf(out, "%s (%s)\n", k->name, s->server);
-    add_wrapped(out, k->doc);
+    buf_printf(out, "%s (%s)\n    ", k->name, s->server);
+    wrap_add(out, str_from(k->doc), 4, WIDTH);
     if (k->type != CONF_STR || k->def_text) {
         buf_add_lit(out, "    default: ");
         add_default(out, k);
