@@ -48,29 +48,43 @@ static bool read_zone(const char *text, int64_t *ahead_ms)
     return hours >= 0 && hours <= ZONE_HOURS_MAX && minutes >= 0 && minutes < 60;
 }
 
+/* Reads what follows the seconds. Java's form counts milliseconds behind a colon; a point or a comma begins a fraction, of
+ * which some programs write six digits. Returns the rest of the text. */
+static const char *read_millis(const char *text, int *millis)
+{
+    const size_t digits = *text && strchr(":.,", *text) ? strspn(text + 1, "0123456789") : 0;
+    for (size_t i = 1; i <= 3 && (i <= digits || (digits && *text != ':')); i++)
+        *millis = *millis * 10 + (i <= digits ? text[i] - '0' : 0);
+    return digits ? text + 1 + digits : text;
+}
+
+/* Reads the time of day behind a date. Returns the rest of the text; NULL: it is no such time. */
+static const char *read_clock(const char *text, struct tm *tm, int *millis)
+{
+    const char *rest = strchr("# T", *text) ? strptime(text + 1, "%H:%M", tm) : NULL;
+    if (rest == NULL || *rest != ':')
+        return rest;
+    rest = strptime(rest, ":%S", tm);
+    return rest ? read_millis(rest, millis) : NULL;
+}
+
 static bool read_date(const char *text, int64_t *ms)
 {
     struct tm tm = {.tm_isdst = -1}, same;
-    int millis = 0, day = 0, minute = 0, second = 0, end = 0;
+    int millis = 0;
     int64_t ahead_ms = 0;
-    int n = sscanf(text, "%4d-%2d-%2d%n%*1[# T]%2d:%2d%n:%2d%n%*1[:.,]%3d%n", &tm.tm_year, &tm.tm_mon, &tm.tm_mday,
-                   &day, &tm.tm_hour, &tm.tm_min, &minute, &tm.tm_sec, &second, &millis, &end);
-    if (n != 3 && n < 5)
+    /* %Y alone would take the 26 of 26-01-31 for a year. */
+    const char *zone = strspn(text, "0123456789") == 4 ? strptime(text, "%Y-%m-%d", &tm) : NULL;
+    if (zone && *zone)
+        zone = read_clock(zone, &tm, &millis);
+    if (zone == NULL)
         return false;
-    /* Some programs write microseconds. */
-    const char *zone = end ? text + end + strspn(text + end, "0123456789")
-                           : text + (second   ? second
-                                     : minute ? minute
-                                              : day);
     bool is_local = *zone == '\0';
-    if (!is_local && (n == 3 || !read_zone(zone, &ahead_ms)))
+    if (!is_local && !read_zone(zone, &ahead_ms))
         return false;
-    tm.tm_year -= 1900;
-    tm.tm_mon -= 1;
     same = tm;
     time_t seconds = is_local ? mktime(&same) : timegm(&same);
-    if (same.tm_year != tm.tm_year || same.tm_mon != tm.tm_mon || same.tm_mday != tm.tm_mday || tm.tm_hour > 23 ||
-        tm.tm_min > 59 || tm.tm_sec > 59)
+    if (same.tm_year != tm.tm_year || same.tm_mon != tm.tm_mon || same.tm_mday != tm.tm_mday || tm.tm_sec > 59)
         return false;
     *ms = (int64_t)seconds * 1000 + millis - ahead_ms;
     return true;
