@@ -48,7 +48,7 @@ int admin_file(struct admin *a, const char *path, struct str *text, struct err *
     struct buf bytes = {0}, utf8 = {0};
     int rc = read_file(path, &bytes, err);
     if (rc == 0)
-        saved_text_decode(&utf8, need_text(&bytes));
+        rc = saved_text_add(&utf8, need_text(&bytes), path, err);
     *text = need_str(buf_keep(&utf8, &a->client.arena));
     buf_free(&bytes);
     return rc;

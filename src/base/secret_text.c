@@ -1,22 +1,6 @@
 #include "base/secret_text.h"
 
-#include <errno.h>
-#include <string.h>
-
-/* Returns the name of the encoding, or NULL for UTF-8. A shell drops the zero bytes when it puts a file into a variable,
- * so the byte order mark of UTF-16 has to be enough. */
-static const char *other_encoding(struct str s)
-{
-    if (str_starts(s, STR_LIT("\xFF\xFE\0\0")) || str_starts(s, STR_LIT("\0\0\xFE\xFF")))
-        return "UTF-32";
-    if (str_starts(s, STR_LIT("\xFF\xFE")) || str_starts(s, STR_LIT("\xFE\xFF")))
-        return "UTF-16";
-    if (s.len && memchr(s.ptr, '\0', s.len))
-        return "UTF-16 or binary";
-    if (s.len && str_not_utf8(s) >= 0)
-        return "binary or in a code page such as Windows-1252 or GBK";
-    return NULL;
-}
+#include "base/file_text.h"
 
 struct str secret_text_trim(struct str s)
 {
@@ -37,10 +21,9 @@ struct str secret_text_trim(struct str s)
 
 int secret_text(struct str bytes, const char *source, struct str *out, struct err *err)
 {
-    const char *encoding = other_encoding(bytes);
-    if (encoding)
-        return err_set(err, EINVAL, "%s is %s, but names and secrets must be UTF-8: save it as UTF-8", source,
-                       encoding);
-    *out = secret_text_trim(bytes);
+    struct str text;
+    if (file_text(bytes, source, &text, err))
+        return -1;
+    *out = secret_text_trim(text);
     return 0;
 }

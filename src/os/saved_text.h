@@ -1,17 +1,13 @@
-/*
- * Text files that spreadsheets and shells have saved: UTF-8 or UTF-16, with or without a byte-order mark, or
- * Windows-1252, the code page of western Europe, with any line ends. Thread-safe.
- */
+/* Text files that people have saved: UTF-8 (base/file_text.h) with any line ends. Thread-safe. */
 #ifndef CROCKET_OS_SAVED_TEXT_H
 #define CROCKET_OS_SAVED_TEXT_H
 
 #include "base/buf.h"
 #include "base/err.h"
 
-enum { SAVED_TEXT_MOST = 16 << 20 };
-
-/* Appends the text as UTF-8, with \n at the end of each line and ordinary spaces. */
-void saved_text_decode(struct buf *out, struct str bytes);
+/* Appends the text, with \n at the end of each line. source names the input in the error. */
+int saved_text_add(struct buf *out, struct str bytes, const char *source, struct err *err);
+/* Does the same for a file, which may be a pipe. */
 int saved_text_load(struct buf *out, const char *path, struct err *err);
 
 #endif

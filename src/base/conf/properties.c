@@ -6,6 +6,7 @@
  */
 #include "base/conf/properties.h"
 
+#include "base/file_text.h"
 #include <errno.h>
 
 struct properties_reader {
@@ -191,21 +192,11 @@ static bool append_item(struct arena *arena, struct properties *out, size_t *cap
     return true;
 }
 
-/* Returns whether the text is UTF-16, with a byte-order mark or without: the first character of a .properties text is
- * never a NUL. */
-static bool is_utf16(struct str text)
-{
-    return text.len >= 2 && (memcmp(text.ptr, "\xFF\xFE", 2) == 0 || memcmp(text.ptr, "\xFE\xFF", 2) == 0 ||
-                             text.ptr[0] == '\0' || text.ptr[1] == '\0');
-}
-
 int properties_parse(struct arena *arena, struct str text, struct properties *out, struct err *err)
 {
     *out = (struct properties){0};
-    if (is_utf16(text))
-        return err_set(err, EINVAL, "this text is UTF-16; save it as UTF-8");
-    if (str_starts(text, STR_LIT("\xEF\xBB\xBF"))) /* a byte-order mark, as Windows editors write it */
-        text = str_skip(text, 3);
+    if (file_text_of_rocketmq(text, "this text", &text, err))
+        return -1;
     if (text.len == 0)
         return 0;
     size_t cap = 0;

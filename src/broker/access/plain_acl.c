@@ -10,7 +10,6 @@
 
 #include "message/topic_names.h"
 #include "os/fs.h"
-#include "os/saved_text.h"
 #include <errno.h>
 #include <stdlib.h>
 #include <yaml.h>
@@ -446,6 +445,9 @@ int plain_acl_parse(struct arena *a, const char *path, struct str text, struct p
     if (yaml_parser_load(&parser, &r.doc)) {
         rc = read_document(&r, out);
         yaml_document_delete(&r.doc);
+    } else if (parser.error == YAML_READER_ERROR) { /* like RocketMQ's parser, it reads UTF-16 but no code page */
+        rc = err_set(err, EINVAL, "%s is no UTF-8 text (%s at byte %zu): save it as UTF-8", path, parser.problem,
+                     parser.problem_offset);
     } else {
         rc = err_set(err, EINVAL, "%s, line %zu: %s", path, parser.problem_mark.line + 1,
                      has_tab(text, parser.problem_mark.line)
@@ -464,12 +466,8 @@ static int read_file(struct arena *a, const char *path, struct plain_acl *out, s
     int rc = fs_load(fs_real(), path, FILE_MAX, &text, &n);
     if (rc)
         return err_sys(err, -rc, "cannot read %s", path);
-    struct buf decoded = {0};
-    saved_text_decode(&decoded, str_make(text, n));
+    rc = plain_acl_parse(a, path, str_make(text, n), out, err);
     free(text);
-    rc = buf_ok(&decoded) ? plain_acl_parse(a, path, buf_str(&decoded), out, err)
-                          : err_set(err, ENOMEM, "out of memory for the accounts of %s", path);
-    buf_free(&decoded);
     return rc;
 }
 

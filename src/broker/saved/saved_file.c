@@ -5,6 +5,7 @@
  */
 #include "broker/saved/saved_file.h"
 
+#include "base/file_text.h"
 #include "base/log.h"
 #include <errno.h>
 #include <stdio.h>
@@ -49,13 +50,6 @@ static int check_document(const char *path, struct str text, const struct saved_
                   : err_set(err, EINVAL, "the configuration file %s has a mistake: %s", path, why.text);
 }
 
-static const char *encoding_of(struct str text)
-{
-    if (text.len >= 2 && (memcmp(text.ptr, "\xFF\xFE", 2) == 0 || memcmp(text.ptr, "\xFE\xFF", 2) == 0))
-        return "it is in UTF-16, save it as UTF-8";
-    return NULL;
-}
-
 enum loaded { LOADED, ABSENT, EMPTY, DAMAGED, FAILED };
 
 /* Loads one file. Sets *out if the result is LOADED, and err if it is DAMAGED or FAILED. */
@@ -78,14 +72,13 @@ static enum loaded load_one(const char *path, const struct saved_shape *members,
     if (str_blank(copy))
         return EMPTY;
     struct err why = {0};
-    const char *encoding = encoding_of(copy);
-    struct json *doc = encoding ? NULL : json_parse_own(arena, copy, &why);
+    struct json *doc = file_text_of_rocketmq(copy, "it", &copy, &why) ? NULL : json_parse_own(arena, copy, &why);
     if (doc == NULL && why.code == ENOMEM) {
         err_sys(err, ENOMEM, "cannot read the configuration file %s", path);
         return FAILED;
     }
     if (doc == NULL)
-        err_set(err, EINVAL, "the configuration file %s is damaged: %s", path, encoding ? encoding : why.text);
+        err_set(err, EINVAL, "the configuration file %s is damaged: %s", path, why.text);
     if (doc == NULL || check_document(path, copy, members, doc, err) < 0)
         return DAMAGED;
     ptrdiff_t odd = str_not_utf8(copy);

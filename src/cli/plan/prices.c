@@ -71,6 +71,11 @@ static struct str number_in(struct str cell, struct str *beside)
     while (to > from && !char_is_digit(cell.ptr[to - 1]))
         to--;
     *beside = str_trim(from ? str_make(cell.ptr, from) : str_skip(cell, to));
+    const struct str fixed_space = STR_LIT("\xC2\xA0"); /* spreadsheets put it between a price and its currency */
+    if (str_starts(*beside, fixed_space))
+        *beside = str_skip(*beside, fixed_space.len);
+    if (str_ends(*beside, fixed_space))
+        beside->len -= fixed_space.len;
     return str_make(cell.ptr + from, to - from);
 }
 

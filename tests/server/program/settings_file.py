@@ -167,8 +167,14 @@ def mistakes():
 def as_people_save_it(text):
     anchors = "x-kept: &kept\n  retention: 60d\n" + text.replace("retention: 60d", "<<: *kept").replace("\ngroups", "\n---\ngroups")
     windows = text.replace("\n", "  \r\n")
-    for saved in anchors, windows.encode("utf-8-sig"), windows.encode("utf-16"), ("# für\n" + text).encode("cp1252"), text.replace("  ", "\u00a0 ").rstrip():
+    for saved in anchors, windows.encode("utf-8-sig"), text.replace("\n", "\r").rstrip():
         assert changes(saved) == {}, saved
+    for saved, cause in (
+        (windows.encode("utf-16"), "shop.yml is UTF-16"),
+        (("# für\n" + text).encode("cp1252"), "shop.yml is binary or in a code page"),
+        (text.replace("  ", "\u00a0 "), "non-breaking space"),
+    ):
+        assert cause in apply(saved, "--dry-run", 1)
 
 
 def many():

@@ -348,7 +348,7 @@ static void a_long_order_configuration_is_printed_whole(void **state)
 }
 
 /* As PowerShell's ">" saves it. */
-static void a_file_of_topics_may_be_utf_16(void **state)
+static void a_file_of_topics_in_utf_16_is_refused(void **state)
 {
     static const char text[] = "\xFF\xFE[\0{\0\"\0t\0o\0p\0i\0c\0N\0a\0m\0e\0\"\0:\0\"\0T\0\"\0}\0]\0\r\0\n";
     static const struct canned_answer answers[] = {{REQ_UPDATE_AND_CREATE_TOPIC}};
@@ -359,8 +359,8 @@ static void a_file_of_topics_may_be_utf_16(void **state)
     snprintf(line, sizeof line, "updateTopicList -b HERE -f %s", path);
     RUN(answers, line);
     unlink(path);
-    assert_int_equal(exit_code, 0);
-    has(asked, "17 topic=T ");
+    assert_int_equal(exit_code, 1);
+    has(printed, "is UTF-16: save it as UTF-8");
 }
 
 static void groups_come_back_from_an_export(void **state)
@@ -676,7 +676,7 @@ int main(void)
         cmocka_unit_test(users_are_created_on_slaves_first),
         cmocka_unit_test(a_lost_machine_is_forgotten_in_all_groups),
         cmocka_unit_test(what_no_option_names_stays),
-        cmocka_unit_test(a_file_of_topics_may_be_utf_16),
+        cmocka_unit_test(a_file_of_topics_in_utf_16_is_refused),
         cmocka_unit_test(groups_come_back_from_an_export),
         cmocka_unit_test(a_deleted_group_may_come_back),
         cmocka_unit_test(without_dead_letters_or_traces_that_is_said),

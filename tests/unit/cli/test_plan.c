@@ -282,19 +282,16 @@ static void prices_are_read_as_spreadsheets_save_them(void **state)
         BYTES("\xEF\xBB\xBFWhat it costs;;\r\n\r\nItem;Price;Note\r\nMachine;1.410,50 EUR;16 cores\r\nDisk;18,00;\r\n"),
         BYTES("machine\t1410,50 EUR\rdisk\t18\r"),
         BYTES("\"machine\",\"1,410.50\",\"with, comma\"\n\"disk\",18.00\n\"Currency\",\"EUR\"\n"),
-        BYTES("machine;EUR\xA0"
+        BYTES("machine;EUR\xC2\xA0"
               "1410,50\ndisk;18\n"),
-        BYTES(
-            "\xFF\xFE"
-            "d\0i\0s\0k\0\t\0001\0008\0\r\0\n\0m\0a\0c\0h\0i\0n\0e\0\t\0001\0004\0001\0000\0,\0005\0000\0 \0E\0U\0R\0"),
 #undef BYTES
     };
     for (size_t i = 0; i < ROWS(files); i++) {
         struct prices p;
         struct err err;
         struct buf text = {0};
-        saved_text_decode(&text, str_make(files[i].bytes, files[i].len));
-        if (prices_read(&p, buf_str(&text), "p.csv", &err))
+        if (saved_text_add(&text, str_make(files[i].bytes, files[i].len), "p.csv", &err) ||
+            prices_read(&p, buf_str(&text), "p.csv", &err))
             fail_msg("file %zu: %s", i, err.text);
         if (fabs(p.price[PRICE_MACHINE] - 1410.5) > 1e-9 || p.price[PRICE_DISK] != 18 || p.known[PRICE_TRAFFIC] ||
             strcmp(p.currency, "EUR") != 0)

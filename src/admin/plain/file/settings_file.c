@@ -272,6 +272,11 @@ int settings_file_parse(struct arena *a, const char *path, struct str text, stru
     struct file_reading r = {a, path, .file = out, .err = err};
     yaml_parser_t parser;
     int rc = 0;
+    /* YAML takes it for the beginning of a name, so the entries would move to another level. */
+    if (str_find(text, STR_LIT("\n\xC2\xA0")) >= 0 || str_find(text, STR_LIT(" \xC2\xA0")) >= 0)
+        return err_set(err, EINVAL,
+                       "%s is indented with non-breaking spaces, as text from a web page is: use ordinary spaces",
+                       path);
     need_ok(yaml_parser_initialize(&parser));
     yaml_parser_set_input_string(&parser, (const unsigned char *)(text.len ? text.ptr : ""), text.len);
     for (bool goes_on = true; goes_on && rc == 0;) {

@@ -7,6 +7,7 @@
  */
 #include "cli/server/conf/server_conf_int.h"
 
+#include "base/file_text.h"
 #include "base/json/json.h"
 #include "base/log.h"
 #include "base/log_output.h"
@@ -130,12 +131,12 @@ int proxy_file_open(struct proxy_file *f, const char *named, struct err *err)
     int r = fs_load(fs_real(), f->path, FILE_MAX, &data, &n);
     if (r)
         return config_file_fail(f->path, -r, err);
-    struct str text = str_from(kept(f, arena_strz(&f->arena, str_make(data, n))));
+    struct str text;
+    r = file_text_of_rocketmq(str_make(data, n), f->path, &text, err);
+    const struct json *doc = r ? NULL : json_parse(&f->arena, str_from(kept(f, arena_strz(&f->arena, text))), &why);
     free(data);
-    if (text.len < n && !f->no_memory)
-        return err_set(err, EINVAL, "%s is not UTF-8 text: save it as UTF-8", f->path);
-    const struct json *doc =
-        json_parse(&f->arena, str_skip(text, str_starts(text, STR_LIT("\xEF\xBB\xBF")) ? 3 : 0), &why);
+    if (r)
+        return -1;
     if (doc == NULL || doc->kind != JSON_OBJECT)
         return err_set(err, EINVAL, "%s: %s", f->path, doc ? "this is no JSON object" : why.text);
     f->doc = doc;

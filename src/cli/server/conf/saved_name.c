@@ -21,14 +21,15 @@ int saved_name_load(const char *root, struct buf *name, struct err *err)
         r = fs_load(fs_real(), path, NAME_FILE_MAX, &bytes, &n);
     if (r)
         return r == -ENOENT ? 0 : err_sys(err, -r, "brokerName is not set, and " NAME_FILE " cannot be read", root);
-    saved_text_decode(&text, str_make(bytes, n));
+    r = saved_text_add(&text, str_make(bytes, n), path, err);
     free(bytes);
     struct str rest = str_trim(buf_str(&text)), line;
     if (str_split(&rest, '\n', &line))
         buf_add_str(name, str_trim(line));
-    bool ok = buf_ok(&text) && buf_ok(name);
     buf_free(&text);
-    return ok ? 0 : err_set(err, ENOMEM, "out of memory for %s", path);
+    if (r)
+        return -1;
+    return buf_ok(name) ? 0 : err_set(err, ENOMEM, "out of memory for %s", path);
 }
 
 void saved_name_store(const char *root, const char *name)
