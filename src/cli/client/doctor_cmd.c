@@ -39,15 +39,15 @@ static void print_finding(struct output *out, const struct finding *f)
     output_text(out, "%-8s %.*s\n         %.*s\n", kind_of(f), STR_ARG(f->text), STR_ARG(f->mend));
 }
 
-/* The machine's advice covers its findings, except for failures. */
+/* The machine's advice covers its findings, except for failures beside a majority that still runs. */
 static void print_machine(struct output *out, const struct finding *machine, const struct findings *found)
 {
     print_finding(out, machine);
     for (const struct finding *f = found->items; f < found->items + found->count; f++) {
-        if (!str_eq(f->machine, machine->machine))
+        if (!str_eq(f->machine, machine->machine) || f->trouble == machine->trouble)
             continue;
         output_text(out, "         - %.*s\n", STR_ARG(f->text));
-        if (trouble_info[f->trouble].kind == FINDING_FAILURE)
+        if (trouble_info[f->trouble].kind == FINDING_FAILURE && machine->trouble != TROUBLE_MAJORITY_AWAY)
             output_text(out, "           %.*s\n", STR_ARG(f->mend));
     }
 }

@@ -5,6 +5,7 @@ import json
 import re
 from pathlib import Path
 
+from harness.machines import until
 from harness.peers import await_replicas, disk_command, start_cluster, start_disk
 from harness.servers import crocket, lines, says, servers, will_say
 
@@ -14,6 +15,11 @@ ADVICE = "on 127.0.0.3 with --recover-cluster"
 
 def first_advice():
     return json.loads(crocket("doctor --json", check=False).stdout or "{}").get("findings", [])[:1]
+
+
+def has_one_problem():
+    said = crocket("doctor", check=False).stdout
+    return said.count("PROBLEM") == 1 and "has been gone" in said and "cleanGoneBrokers" not in said
 
 
 start_cluster(slowMasterStepsAside=False)
@@ -26,6 +32,7 @@ former_id = Path("data3/controller/n2/clusterId").read_text()
 servers[1].crash()
 servers[2].crash()
 will_say(ADVICE, first_advice)
+until(has_one_problem, 60, "doctor reports one problem, and does not advise forgetting brokers")
 servers[3].end()
 for number in 3, 5:
     start_disk(number, number, NEW).wait_until_ready()

@@ -13,7 +13,7 @@ struct finding {
     struct str text;
     struct str mend;                  /* what the operator can do about it */
     struct str words[TROUBLE_VALUES]; /* values of both texts, for their translation; null strings behind the last */
-    struct str machine;               /* host of the machine that is down, if that is the cause; otherwise null */
+    struct str machine;               /* hosts of the machines that are down, if that is the cause; or null */
 };
 
 struct findings {

@@ -1,7 +1,8 @@
 /*
  * Sums up the findings of "crocket doctor" for each machine that is down. A machine is down if it has a controller, none of
  * its servers responds, and the other controllers do not hear its replicas either. Most controllers have to respond,
- * since otherwise the asker may be the one that is cut off.
+ * since otherwise the asker may be the one that is cut off. If the remaining machine says itself that it has lost the
+ * majority, that one finding sums up the others.
  */
 #include "client/admin/doctor/doctor_int.h"
 #include "client/route.h"
@@ -100,11 +101,38 @@ static void sum_up(struct doctor *d, enum trouble_id trouble, struct str host)
         all->machines[all->machine_count++] = summary;
 }
 
+/* The advice for single servers, such as to forget them, would be wrong while the majority is missing. */
+static void sum_up_majority(struct doctor *d, struct finding *lost)
+{
+    struct findings *all = &d->found;
+    struct str hosts = STR_NULL;
+    for (const struct look *l = d->controllers.items; l < d->controllers.items + d->controllers.count; l++) {
+        const struct str host = address_host(str_from(l->address));
+        if (l->err.code)
+            hosts = hosts.len ? arena_join(d->arena, ",", (struct str[]){hosts, host}, 2) : arena_str(d->arena, host);
+    }
+    if (hosts.len == 0)
+        return;
+    for (struct finding *f = all->items; f < all->items + all->count; f++) {
+        bool follows = f == lost || f->trouble == TROUBLE_SETTINGS_BEHIND;
+        for (struct str rest = hosts, host; str_item(&rest, ',', &host);)
+            follows |= follows_from(f, host);
+        if (follows)
+            f->machine = hosts;
+    }
+    all->machines[all->machine_count++] = *lost;
+}
+
 void doctor_sums_up(struct doctor *d)
 {
     const enum trouble_id trouble = meaning(d);
     d->found.machines = arena_calloc(d->arena, (d->controllers.count + 1) * sizeof *d->found.machines);
     d->no_memory |= d->found.machines == NULL;
+    for (size_t i = 0; !d->no_memory && i < d->found.count; i++)
+        if (d->found.items[i].trouble == TROUBLE_MAJORITY_AWAY) {
+            sum_up_majority(d, &d->found.items[i]);
+            return;
+        }
     for (size_t i = 0; trouble != TROUBLES && !d->no_memory && i < d->controllers.count; i++)
         if (is_down(d, str_from(d->controllers.items[i].address)))
             sum_up(d, trouble, address_host(str_from(d->controllers.items[i].address)));
