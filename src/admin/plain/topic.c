@@ -180,8 +180,8 @@ static int purge_or_restore(struct admin *a, struct err *err)
 static const struct admin_command commands[] = {
     {"create topic", "create a topic, with its queues, retention and order", options, OPTION_COUNT, create, OF_TOPIC,
      .notes = topic_attribute_help},
-    {"set topic", "change the queues, retention or order of a topic; the rest stays", options + 3, OPTION_COUNT - 1, set,
-     OF_TOPIC, .notes = topic_attribute_help},
+    {"set topic", "change the queues, retention or order of a topic; the rest stays", options + 3, OPTION_COUNT - 1,
+     set, OF_TOPIC, .notes = topic_attribute_help},
     {"delete topic", "delete a topic and its messages; the trash keeps them for deleteGraceHours",
      OPTIONS(cluster_options), delete_topic, OF_TOPIC},
     {"pause topic", "stop its producers when they next fetch the route; consumers go on", OPTIONS(cluster_options),

@@ -50,8 +50,8 @@ struct read_hold {
 struct queue_read {
     struct broker_loop *bl;
     struct group *group;
-    struct str topic;                 /* to which the group subscribes; null for lite topics */
-    bool is_pull, peeks;              /* peeks: a tool reads, so no rule of the group applies */
+    struct str topic;    /* to which the group subscribes; null for lite topics */
+    bool is_pull, peeks; /* peeks: a tool reads, so no rule of the group applies */
     enum batches_taken takes;
     const _Atomic int64_t *in_flight; /* popped messages of the queue that is being read; may be NULL */
     struct net_ref conn;              /* of the client */

@@ -65,8 +65,8 @@ struct topic {
     _Atomic int64_t reserve_hours;
     _Atomic int64_t retention_ms; /* topic_retention_ms, which counts before reserve_hours; -1: none */
     bool system;
-    bool retry, dlq;   /* the name begins with %RETRY% or %DLQ% */
-    atomic_bool batch; /* the topic has queue.type=BatchCQ: a batch is stored as one record */
+    bool retry, dlq;    /* the name begins with %RETRY% or %DLQ% */
+    atomic_bool batch;  /* the topic has queue.type=BatchCQ: a batch is stored as one record */
     atomic_bool stream; /* TOPIC_STREAM in model/topic_config.h */
     /* For a static topic: the segments of its queues on all brokers; otherwise NULL. Mappings are freed only with the
      * manager. */

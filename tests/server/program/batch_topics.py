@@ -215,7 +215,7 @@ def a_stream_keeps_delays_and_transactions():
     assert sorted(bodies(gather(lambda: client.consume("mixed", "mixed"), 4))) == ["a", "b", "committed", "delayed"]
 
 
-servers.start("server", "server --http-port 8085", enablePropertyFilter="true", grpcClientConsumerMinLongPollingTimeoutMillis=10)
+servers.start("server", "server --http-port 8085", enablePropertyFilter="true", enableLmq="true", enableMultiDispatch="true", grpcClientConsumerMinLongPollingTimeoutMillis=10)
 client, sdk, web = Remoting(NAMES), Grpc(NAMES), Http(lambda: ["127.0.0.1:8085"])
 create("stream", BATCH_TOPIC)
 a_batch_is_checked()
