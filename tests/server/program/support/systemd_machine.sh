@@ -42,7 +42,7 @@ files() { mount -t overlay overlay -o "lowerdir=/,upperdir=$dir/changes,workdir=
 # new_system COMMAND...: one that starts next to nothing, and keeps the output of Crocket's services. The command adds more to $root.
 new_system() {
     local root=$dir/all system=$dir/all/etc/systemd/system unit
-    rm -rf "$root"/etc/systemd/system/*.wants "$root/lib/systemd/system/multi-user.target.wants" "$root/var/lib/crocket"
+    rm -rf "$root"/etc/systemd/system/*.wants "$root/lib/systemd/system/multi-user.target.wants" "$root"/{etc,var/lib}/crocket
     : >"$root/etc/fstab"
     ln -sf /lib/systemd/system/multi-user.target "$system/default.target"
     for unit in udevd.service udev-trigger.service journald.service journald.socket journald-dev-log.socket journald-audit.socket \
