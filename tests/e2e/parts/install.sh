@@ -110,7 +110,7 @@ part_install() {
     install_check 'git clone' git clone -q "$CHECKOUT" "$install_dir/src" &&
         install_check 'cmake names what is missing' cmake_names_the_missing &&
         mkdir "$install_dir/src/build" && cp -R "$CHECKOUT/build/raft" "$CHECKOUT/build/web" "$install_dir/src/build/" &&
-        install_check 'cmake' cmake -S "$install_dir/src" -B "$tree" -DCMAKE_INSTALL_PREFIX=/usr \
+        install_check 'cmake' cmake -S "$install_dir/src" -B "$tree" -DCMAKE_INSTALL_PREFIX=/usr -DCMAKE_INSTALL_SYSCONFDIR=etc \
             -DCMAKE_BUILD_TYPE=None -DCROCKET_SHARED_LIBS=ON -DCMAKE_RULE_MESSAGES=OFF &&
         install_check 'build' cmake --build "$tree" -j "$(getconf _NPROCESSORS_ONLN)" &&
         install_check 'cmake --install' cmake --install "$tree" --prefix "$install_dir/a folder" &&
