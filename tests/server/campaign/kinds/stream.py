@@ -20,5 +20,6 @@ class Case(Kind):
     def begin(self):
         self.send_batch("first")
         for body in self.bodies("single"):
-            self.send(body, key="")  # crocket where cannot search a stream topic
+            patiently(lambda body=body: self.client.send(self.topic, body))  # without a key, as crocket where cannot search for one
+            self.ledger.promise(body, Must.COME)
         self.send_batch("last")
