@@ -227,7 +227,7 @@ static void test_a_file_that_java_has_changed(void **state)
 static void test_files_as_editors_save_them(void **state)
 {
     static const char *const texts[] = {
-        "# f\xFCr alle \x96 nur hier\naccounts:\n- {accessKey: a, secretKey: b}\n",
+        "\xEF\xBB\xBF# f\xC3\xBCr alle\naccounts:\n- {accessKey: a, secretKey: b}\n",
         "accounts:\r\n- accessKey: a \r\n  secretKey: 'b'\t\r\n",
         "accounts:\n- accessKey: a\n  secretKey: old\n  secretKey: b\n", /* the last one counts */
     };
@@ -243,6 +243,17 @@ static void test_files_as_editors_save_them(void **state)
         assert_true(str_eqz(acl.accounts[0].user.password, "b"));
         arena_free(&a);
     }
+}
+
+static void test_a_code_page_is_named(void **state)
+{
+    struct arena a = {0};
+    struct plain_acl acl;
+    struct err err;
+    write_file("plain_acl.yml", "# f\xFCr alle\naccounts:\n- {accessKey: a, secretKey: b}\n");
+    assert_int_equal(plain_acl_read(&a, conf, &acl, &err), -1);
+    assert_non_null(strstr(err.text, "plain_acl.yml is no UTF-8 text"));
+    arena_free(&a);
 }
 
 static void test_a_file_may_become_readable(void **state)
@@ -297,6 +308,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_accounts_become_users, setup, teardown),
         cmocka_unit_test_setup_teardown(test_a_file_that_java_has_changed, setup, teardown),
         cmocka_unit_test_setup_teardown(test_files_as_editors_save_them, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_a_code_page_is_named, setup, teardown),
         cmocka_unit_test_setup_teardown(test_a_file_may_become_readable, setup, teardown),
         cmocka_unit_test_setup_teardown(test_mistakes_name_file_and_line, setup, teardown),
     };
