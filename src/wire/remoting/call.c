@@ -298,7 +298,7 @@ static void take_answer(struct net_conn *c, const struct rem_command *response)
     struct rem_calls *calls = *net_conn_state(c);
     if (calls == NULL)
         return;
-    if (response->flag & SEND_PROGRESS) {
+    if (response->code == RESP_SEND_PROGRESS) {
         rem_progress_reported(&calls->progress);
         return;
     }

@@ -1,7 +1,7 @@
 #include "wire/remoting/progress.h"
 
 #include "base/minmax.h"
-#include "wire/remoting/send_flags.h"
+#include "wire/remoting/command.h"
 
 enum { LOOK_MS = 100, REPORT_MS = 500 };
 
@@ -13,8 +13,8 @@ int64_t rem_stall_end_ms(struct rem_stall stall, const struct rem_link *link)
 static void report_to(struct net_conn *client)
 {
     struct rem_frame f;
-    rem_frame_begin(&f, net_conn_out(client), RESP_SUCCESS);
-    rem_frame_header_end(&f, REM_FLAG_RESPONSE | SEND_PROGRESS, 0, STR_NULL);
+    rem_frame_begin(&f, net_conn_out(client), RESP_SEND_PROGRESS);
+    rem_frame_header_end(&f, REM_FLAG_RESPONSE, 0, STR_NULL);
     rem_frame_finish(&f, 0);
     net_conn_written(client);
 }

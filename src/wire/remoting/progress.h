@@ -4,7 +4,8 @@
  * the progress ends.
  *
  * A client does not see the link behind a server that forwards its sends. So while that link is busy, the server reports
- * its progress twice a second, with an empty response that has the flag SEND_PROGRESS.
+ * its progress twice a second, with an empty response that has the code RESP_SEND_PROGRESS. Only sends with the flag
+ * SEND_PROGRESS get reports, and a peer that took one for the response to a send would see a failure, never a success.
  *
  * Ownership: part of a connection's calls (call.c). Threads: the connection's loop.
  */

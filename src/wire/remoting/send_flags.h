@@ -14,8 +14,8 @@ static inline bool rem_is_send(int32_t code)
 
 enum {
     SEND_FAILS_AT_RISK = 1 << 10, /* the client, or the server that forwards it, turns REM_AT_RISK into an error */
-    /* In a send: a server that forwards it may report progress. In a response: this is such a report (progress.h). */
-    SEND_PROGRESS = 1 << 11,
+    /* Never reuse 1 << 11: the clients and servers of 0.5.0 and 0.6.0 set it in their sends, for a short timeout. */
+    SEND_PROGRESS = 1 << 12, /* a server that forwards the send may report progress (progress.h) */
 };
 
 /* Header field in a proxy's error: the broker has let the send time out, so that wait was not for a link. */

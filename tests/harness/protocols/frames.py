@@ -71,6 +71,7 @@ def records(data):
 
 class Connection:
     language = "JAVA"
+    flag = 0
 
     def __init__(self, address, patience_s=PATIENCE_S, version=501, source=""):
         host, port = address.rsplit(":", 1)
@@ -88,7 +89,7 @@ class Connection:
         self.number += 1
         pairs = fields.items() if isinstance(fields, dict) else fields
         written = ",".join(f"{json.dumps(name)}:{json.dumps(field_text(value))}" for name, value in pairs)
-        head = f'{{"code":{code},"flag":0,"language":"{self.language}","version":{self.version},"opaque":{self.number},"extFields":{{{written}}}}}'
+        head = f'{{"code":{code},"flag":{self.flag},"language":"{self.language}","version":{self.version},"opaque":{self.number},"extFields":{{{written}}}}}'
         return struct.pack(">II", 4 + len(head) + len(body), len(head)) + head.encode() + body
 
     def receive(self):

@@ -3,6 +3,7 @@
 # test slow_links_far, patient: far
 # test slow_links_proxy, patient: proxy
 # test slow_links_forwarded, patient: forwarded
+# test slow_links_reports, patient: reports
 # test slow_links_unplugged, patient: unplugged
 # test slow_links_hanging, patient: hanging
 
@@ -18,7 +19,7 @@ from pathlib import Path
 from harness.brokers import await_count, start_broker
 from harness.far_line import FarLine
 from harness.machines import HERE, address, run, suspend, until
-from harness.protocols.frames import Connection
+from harness.protocols.frames import ANY_CODE, Connection
 from harness.protocols.remoting import SEND, Remoting
 from harness.servers import CROCKET, START_S, crocket, servers
 from server.program.support import shard_machines as machines
@@ -80,6 +81,35 @@ def check_forwarding(count):
     assert len(brokers) == count and brokers.count("drained") < count / 2, Counter(brokers)
 
 
+def codes_through_proxy(fields, language, version, flag):
+    """Sends what keeps the link busy for 3 s. Returns the codes of the reports, after checking that each send has one success."""
+    client = Connection("127.0.0.1:8080", START_S, version)
+    client.language, client.flag = language, flag
+    client.socket.sendall(b"".join(client.frame(SEND, fields, bytes(15000)) for _ in range(100)))
+    waiting, reports = set(range(1, 101)), set()
+    while waiting:
+        head, _ = client.receive()
+        if head["opaque"] in waiting:
+            assert head["code"] == 0 and "msgId" in head["extFields"], head
+            waiting.remove(head["opaque"])
+        else:
+            reports.add(head["code"])
+    return reports
+
+
+def check_reports():
+    """Only a client that asks for reports of progress gets them, and none looks like a success."""
+    short_timeout_of_0_6_0, wants_reports, report = 1 << 11, 1 << 12, 7731
+    crocket("create topic reported")
+    fields = dict(a="burst", b="reported", c="TBW102", d=1, e=0, f=0, g=0, h=0, j=0, n="broker-a")
+    client = Connection("127.0.0.1:8080", START_S)
+    until(lambda: client.ask(SEND, fields, b"first", good=ANY_CODE)[0] == 0, START_S, "the proxy knows the broker")
+    limit_uplink("4mbit")
+    assert codes_through_proxy(fields, "CPP", 479, wants_reports) == {report}
+    assert codes_through_proxy(fields, "CPP", 479, short_timeout_of_0_6_0) == set()
+    assert codes_through_proxy(fields, "JAVA", 501, wants_reports) == set()
+
+
 def check_lost_machine(fault):
     """The other brokers take the messages, although these are older than sendMsgTimeout by then."""
     for number, host in machines.hosts.items():  # without replicas, since a lost replica would hold up the others
@@ -124,6 +154,10 @@ elif sys.argv[1] == "proxy":
     check_burst("plain", "20mbit", 4000, 10000)
     check_burst("large", "4mbit", 2, 2 << 20)
     check_burst("keys", "2mbit", 2000, 1000, keys=3)
+elif sys.argv[1] == "reports":
+    start_cluster()
+    servers.start("proxy", f"proxy -n {machines.list_of(machines.FIRST, ';')}")
+    check_reports()
 elif sys.argv[1] == "forwarded":
     start_cluster()
     check_forwarding(1000)

@@ -114,8 +114,8 @@ static void a_proxy_tells_a_slow_link_from_a_silent_broker(void **state)
             proxy++;
         for (int i = 0; i < 10; i++) {
             struct rem_frame f;
-            rem_frame_begin(&f, &sim.connections[proxy].out, RESP_SUCCESS);
-            rem_frame_header_end(&f, REM_FLAG_RESPONSE | SEND_PROGRESS, 0, STR_NULL);
+            rem_frame_begin(&f, &sim.connections[proxy].out, RESP_SEND_PROGRESS);
+            rem_frame_header_end(&f, REM_FLAG_RESPONSE, i % 2 ? sent.opaque : 0, STR_NULL); /* numbers wrap around */
             rem_frame_finish(&f, 0);
             pass_us(500000);
         }
