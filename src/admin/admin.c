@@ -183,8 +183,8 @@ static int run_command(struct admin *a, const struct admin_command *c, struct dr
     return rc;
 }
 
-/* Runs a command with --dry-run. If it tried to change something, its own output would say that the change was made. That of a
- * plain command is a summary, and is quoted. Those of mqadmin only repeat for each server what the list of changes says. */
+/* Runs a command with --dry-run. If it tried to change something, its own output would say that the change was made, so
+ * that is quoted. It is left out if it would have made-up results, which the plain commands take care not to print. */
 static int run_dry(struct admin *a, const struct admin_command *c, struct err *err)
 {
     struct dry_run d;
@@ -199,7 +199,7 @@ static int run_dry(struct admin *a, const struct admin_command *c, struct err *e
     a->dry_run = NULL;
     dry_run_end(&d);
     capture_end(&capture, &own);
-    const bool has_summary = (c->operand || d.has_summary) && d.held && rc == 0;
+    const bool has_summary = d.held && (c->operand || !d.lacks_result) && rc == 0;
     if (d.ended)
         rc = 0;
     if (has_summary)

@@ -47,7 +47,7 @@ static int reset_all(struct admin *a, const struct rmq_reset *r, const char *tim
         {"#brokerName", "brokerName", -40}, {"#queueId", "queueId", -40}, {"#offset", "offset", -40}};
     struct rmq_queue_offsets reset;
     int rc = rmq_reset_offsets(&a->client, r, &reset, err);
-    if (rc && reset.count == 0)
+    if ((rc && reset.count == 0) || (a->dry_run && rmq_reset_targets(&a->client, r, &reset, err)))
         return -1;
     if (time)
         output_text(&a->out,

@@ -148,6 +148,7 @@ static const struct change_row {
     const char *name; /* header field with the object's name */
     bool brief;       /* leaves out the other header fields, which are technical */
     tell_fn *tell;    /* function that compares the old and the new state; NULL: lists the header fields */
+    bool has_result;  /* commands print what its response says, such as a count or an id */
 } rows[] = {
     {REQ_UPDATE_AND_CREATE_TOPIC, .tell = tell_topic},
     {REQ_UPDATE_AND_CREATE_STATIC_TOPIC, .tell = tell_static_topic},
@@ -176,20 +177,21 @@ static const struct change_row {
     {REQ_CONTROLLER_ELECT_MASTER, .tell = tell_elect},
     {REQ_CLEAN_BROKER_DATA, .tell = tell_forget},
     {REQ_UNREGISTER_BROKER, .tell = tell_unregister},
-    {REQ_WIPE_WRITE_PERM_OF_BROKER, .tell = tell_write_perm},
-    {REQ_ADD_WRITE_PERM_OF_BROKER, .tell = tell_write_perm},
+    {REQ_WIPE_WRITE_PERM_OF_BROKER, .tell = tell_write_perm, .has_result = true},
+    {REQ_ADD_WRITE_PERM_OF_BROKER, .tell = tell_write_perm, .has_result = true},
     {REQ_UPDATE_COLD_DATA_FLOW_CTR_CONFIG, .tell = tell_cold_limit},
     {REQ_REMOVE_COLD_DATA_FLOW_CTR_CONFIG, .tell = tell_cold_limit},
     {REQ_SET_COMMITLOG_READ_MODE, "set", "read-ahead mode of the commit log", "READ_AHEAD_MODE"},
     {REQ_CLEAN_EXPIRED_CONSUMEQUEUE, "delete", "expired consume queue files", NULL},
     {REQ_DELETE_EXPIRED_COMMITLOG, "delete", "expired commit log files", NULL},
-    {REQ_ACKNOWLEDGE_DISCARDS, "acknowledge", "findings of the discard journal", "topic", .brief = true},
-    {REQ_REDELIVER_DAMAGED, "deliver", "damaged messages that can be read again", NULL},
-    {REQ_RECHECK_TRANSACTIONS, "check", "undecided transactions again", NULL},
+    {REQ_ACKNOWLEDGE_DISCARDS, "acknowledge", "findings of the discard journal", "topic", .brief = true,
+     .has_result = true},
+    {REQ_REDELIVER_DAMAGED, "deliver", "damaged messages that can be read again", NULL, .has_result = true},
+    {REQ_RECHECK_TRANSACTIONS, "check", "undecided transactions again", NULL, .has_result = true},
     {REQ_END_TRANSACTION, "decide", "transaction", "msgId", .brief = true},
-    {REQ_EMPTY_TRASH, "empty", "trash", "id"},
-    {REQ_RESTORE_TOPIC, "restore", "deleted topic", "id"},
-    {REQ_STORE_CUT_MESSAGES, "store", "messages of the cut end", "id", .brief = true},
+    {REQ_EMPTY_TRASH, "empty", "trash", "id", .has_result = true},
+    {REQ_RESTORE_TOPIC, "restore", "deleted topic", "id", .has_result = true},
+    {REQ_STORE_CUT_MESSAGES, "store", "messages of the cut end", "id", .brief = true, .has_result = true},
     {REQ_RETIRE_CONSUMER, "change", "retirement of consumer", "clientId"},
     {REQ_DELETE_GROUP_FROM_TOPIC, "delete", "offsets of group", "group"},
     {REQ_SET_FIRST_OFFSETS, "set", "start of group", "group"},
@@ -199,23 +201,23 @@ static const struct change_row {
     {REQ_LET_GO, "remove", "emptied topic", "topic", .brief = true},
     {REQ_NOTE_GIVEN_UP, "record", "given-up messages of broker", "leavingBroker", .brief = true},
     {REQ_GIVE_UP_SHARD, "discard", "messages of shard", "shard", .brief = true},
-    {REQ_RESUME_RETENTION, "end", "pause of retention", NULL},
-    {REQ_REBUILD_QUEUES, "dismiss", "finding about emptied queues", "topic", .brief = true},
+    {REQ_RESUME_RETENTION, "end", "pause of retention", NULL, .has_result = true},
+    {REQ_REBUILD_QUEUES, "dismiss", "finding about emptied queues", "topic", .brief = true, .has_result = true},
     {REQ_CLEAN_UNUSED_TOPIC, "delete", "consume queues of deleted topics", NULL},
     {REQ_EXPORT_ROCKSDB_CONFIG_TO_JSON, "write", "JSON files of the broker's tables", "configType"},
     {REQ_UPDATE_AND_CREATE_TOPIC_LIST, "change", "topics", NULL},
     {REQ_DELETE_TOPIC_IN_BROKER_LIST, "delete", "topics", NULL},
     {REQ_DELETE_SUBSCRIPTION_GROUP_LIST, "delete", "groups", NULL},
-    {REQ_UPDATE_AND_GET_GROUP_FORBIDDEN, "change", "permission of group", "group"},
+    {REQ_UPDATE_AND_GET_GROUP_FORBIDDEN, "change", "permission of group", "group", .has_result = true},
     {REQ_ADD_BROKER, "add", "broker", NULL},
     {REQ_REMOVE_BROKER, "remove", "broker", "brokerName"},
     {REQ_RESET_MASTER_FLUSH_OFFSET, "reset", "flush offset of the master", NULL},
     {REQ_SWITCH_TIMER_ENGINE, "switch", "timer engine", NULL},
     {REQ_TRIGGER_LITE_DISPATCH, "dispatch", "lite messages of group", "group"},
-    {REQ_RECALL_MESSAGE, "recall", "message of topic", "topic"},
-    {REQ_SEND_MESSAGE_V2, "send", "message to topic", "b", .brief = true},
+    {REQ_RECALL_MESSAGE, "recall", "message of topic", "topic", .has_result = true},
+    {REQ_SEND_MESSAGE_V2, "send", "message to topic", "b", .brief = true, .has_result = true},
     {REQ_CONSUMER_SEND_MSG_BACK, "return", "message to group", "group", .brief = true},
-    {REQ_CONSUME_MESSAGE_DIRECTLY, "deliver", "message to group", "consumerGroup"},
+    {REQ_CONSUME_MESSAGE_DIRECTLY, "deliver", "message to group", "consumerGroup", .has_result = true},
 };
 
 static void tell_fields(struct held *h, const struct change_row *row, struct change *c)
@@ -230,12 +232,13 @@ static void tell_fields(struct held *h, const struct change_row *row, struct cha
 
 int change_tell(struct held *h, struct err *err)
 {
-    static const struct change_row unknown = {.verb = "send", .kind = "request"};
+    static const struct change_row unknown = {.verb = "send", .kind = "request", .has_result = true};
     const struct change_row *row = &unknown;
     char code[24];
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++)
         if (rows[i].code == h->request->code)
             row = &rows[i];
+    h->d->lacks_result |= row->has_result;
     if (row->tell)
         return row->tell(h, err);
     struct str name = row->name ? rem_ext(h->request, row->name) : STR_LIT("");

@@ -206,6 +206,8 @@ void dry_run_write(const struct dry_run *d, bool json, struct str summary, struc
         write_change(c, out);
     if (summary.len)
         buf_add_lit(out, "The real command would print:\n");
+    else if (d->lacks_result)
+        buf_add_lit(out, "The real command would print results that only the servers can tell.\n");
     for (struct str line; summary.len && str_split(&summary, '\n', &line);)
         buf_printf(out, "%s%.*s\n", line.len ? "    " : "", STR_ARG(line));
     buf_printf(out, "Dry run: nothing %s.\n", first ? "was changed" : "would change");

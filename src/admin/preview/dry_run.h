@@ -24,9 +24,9 @@ struct change {
 struct dry_run {
     struct arena arena;
     struct change *first, *last;
-    bool held;        /* at least one request was not sent */
-    bool has_summary; /* set by a command without an operand whose output is true also in a dry run */
-    bool ended;       /* the command was stopped, because the next step depends on a request that was not sent */
+    bool held;         /* at least one request was not sent */
+    bool lacks_result; /* the response to one of them would have a result that only its server can tell */
+    bool ended;        /* the command was stopped, because the next step depends on a request that was not sent */
 };
 
 /* Makes the client list requests that would change something, instead of sending them, until dry_run_end. */

@@ -30,8 +30,8 @@ static void a_topic_is_told_as_old_and_new(void **state)
     has(printed, "    attributes.b   2 -> (none)\n");
     has(printed, "    attributes.c   (none) -> 4\n");
     has(printed, "Dry run: nothing was changed.\n");
-    assert_int_equal(count(printed, "writeQueueNums"), 0);
-    assert_int_equal(count(printed, "success"), 0);
+    assert_int_equal(count(printed, "    writeQueueNums"), 0);
+    has(printed, "The real command would print:\n    create topic to 127.0.0.1:");
 }
 
 static void a_new_topic_has_no_old_state(void **state)
@@ -72,7 +72,8 @@ static void what_stays_is_not_told(void **state)
     static const struct canned_answer answers[] = {TOPIC};
     RUN(answers, "updateTopic -b HERE -t T -r 4 --dry-run");
     nothing_was_sent();
-    assert_string_equal(printed, "Dry run: nothing would change.\n");
+    assert_int_equal(count(printed, "change topic"), 0);
+    has(printed, "Dry run: nothing would change.\n");
 }
 
 static void offsets_are_told_queue_by_queue(void **state)
@@ -97,6 +98,8 @@ static void sends_are_counted(void **state)
     RUN(answers, "checkMsgSendRT -t T -a 30 --dry-run");
     nothing_was_sent();
     has(printed, ": send message to topic T, 30 times\n");
+    has(printed, "results that only the servers can tell");
+    assert_int_equal(count(printed, "would print:"), 0);
 }
 
 static void a_configuration_is_compared_by_key(void **state)
