@@ -935,7 +935,7 @@ static void expect_retries_by_priority(const char *retries)
     assert_string_equal(pop_now(1, 100).bodies, "high ");
     clock_forward(1000);
     TURN_UNTIL(queue_max_offset(bare.b, str_from(retries), 2) == 2);
-    assert_string_equal(pop_now(32, PATIENCE_MS).bodies, "high new-middle new-low low ");
+    assert_string_equal(pop_now(32, PATIENCE_MS).bodies, "high new-middle low new-low ");
 }
 
 static void a_retry_keeps_its_priority(void **state)
@@ -944,6 +944,37 @@ static void a_retry_keeps_its_priority(void **state)
     bare_stop();
     bare_start((const char *const[]){"enableRetryTopicV2", "false", NULL});
     expect_retries_by_priority("%RETRY%G_T");
+}
+
+/* A task expires as if its worker had died. Returns how many pops then take new tasks first. */
+static int pops_before_retry(const char *type, int earlier_pops)
+{
+    enum { BACKLOG = 200, HOUR_MS = 3600000 };
+    struct topic *t = topic_of_queues(3, type);
+    put_in(t, 2, "dead");
+    assert_string_equal(pop_now(1, 100).bodies, "dead ");
+    for (int i = 0; i < BACKLOG + earlier_pops; i++)
+        put_in(t, 2, "new");
+    clock_forward(1000);
+    const struct str retries = STR_LIT("%RETRY%G+T");
+    TURN_UNTIL(queue_max_offset(bare.b, retries, 0) + queue_max_offset(bare.b, retries, 2) == 1);
+    bare.conf.popFromRetryProbability = 0;
+    for (int i = 0; i < earlier_pops; i++)
+        assert_string_equal(pop_now(1, HOUR_MS).bodies, "new ");
+    bare.conf.popFromRetryProbability = 20;
+    int pops = 0;
+    while (strcmp(pop_now(1, HOUR_MS).bodies, "new ") == 0)
+        pops++;
+    bare_stop();
+    bare_start((const char *const[]){NULL});
+    return pops;
+}
+
+static void a_dead_workers_task_goes_before_a_backlog(void **state)
+{
+    assert_int_equal(pops_before_retry("NORMAL", 0), 0);
+    assert_int_equal(pops_before_retry("PRIORITY", 0), 0);
+    assert_true(pops_before_retry("PRIORITY", 20) < 200); /* frequent pops have a chance of 20 % each */
 }
 
 static void priorities_hold_while_a_first_offset_is_stored(void **state)
@@ -1360,6 +1391,7 @@ int main(void)
         TEST(each_waiting_pop_gets_its_message),
         TEST(a_master_that_resigns_ends_the_pops_that_wait),
         TEST(a_retry_keeps_its_priority),
+        TEST(a_dead_workers_task_goes_before_a_backlog),
         TEST(priorities_hold_while_a_first_offset_is_stored),
         TEST(a_pop_takes_nothing_after_its_consumer_has_signed_off),
         TEST(priorities_hold_for_a_backlog_on_disk),
