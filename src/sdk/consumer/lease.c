@@ -29,15 +29,23 @@ static const char RAN_ALONE[] = "its last attempt had no result: the consumer di
 
 /* ---- beginning and ending ---- */
 
+/* A pop that may wait has hidden its messages before its response began to arrive, which is long ago on a slow link. */
+static int64_t hidden_since_ms(const struct held_message *h)
+{
+    const struct process_queue *q = h->q;
+    if (q->hidden_ms)
+        return q->hidden_ms;
+    int64_t arrival_ms = rem_channel_link(q->server->channel).arrival_ms;
+    return arrival_ms ? max_i64(arrival_ms, q->pulled_ms) : h->come_ms;
+}
+
 bool lease_begin(struct held_message *h)
 {
     struct str handle = str_from(crocket_message_get(h->m, MSG_PROP_POP_CK));
     struct lease *l = block_new(sizeof *l + handle.len + 1);
     if (l == NULL)
         return false;
-    *l = (struct lease){.q = h->q, .h = h, .stage = LEASE_DONE, .since_ms = h->q->hidden_ms};
-    if (l->since_ms == 0)
-        l->since_ms = h->come_ms;
+    *l = (struct lease){.q = h->q, .h = h, .stage = LEASE_DONE, .since_ms = hidden_since_ms(h)};
     l->until_ms = l->since_ms + h->q->k->part.conf.popInvisibleTime;
     list_init(&l->node);
     str_put(&(char *){l->handle}, handle);

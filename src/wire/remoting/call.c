@@ -392,7 +392,14 @@ static ptrdiff_t channel_data(struct net_conn *c, uint8_t *data, size_t len, siz
 {
     const struct rem_channel *ch = net_conn_user(c);
     const char *why;
-    return rem_take_frames(c, data, len, want, ch ? ch->on_request : NULL, ch ? ch->on_request_arg : NULL, &why);
+    ptrdiff_t used =
+        rem_take_frames(c, data, len, want, ch ? ch->on_request : NULL, ch ? ch->on_request_arg : NULL, &why);
+    struct rem_calls *calls = *net_conn_state(c);
+    if (calls && used == (ptrdiff_t)len)
+        calls->progress.link.arrival_ms = 0;
+    else if (calls && calls->progress.link.arrival_ms == 0)
+        calls->progress.link.arrival_ms = net_loop_now_ms(net_conn_loop(c));
+    return used;
 }
 
 /* Returns whether to look up the name now. Callers may connect again every few ms, which is too often for a

@@ -20,6 +20,7 @@ struct rem_link {
     int64_t opened_ms;   /* when the peer's machine accepted the connection */
     int64_t progress_ms; /* when the sends last made progress */
     int64_t busy_ms;     /* when the link was last seen to carry bytes while others had to wait */
+    int64_t arrival_ms;  /* since when frames have been arriving without a gap; 0: none is incomplete */
 };
 
 /* How long a send outlasts its timeout. */

@@ -13,6 +13,7 @@ static struct {
         bool is_acked;
     } tasks[TASKS];
     size_t task_size;
+    bool trickles; /* each task is the last one so far, and there are no notifications, so pops wait for the next */
     int popped, largest_pop;
     int fd;
     struct buf link; /* responses on their way */
@@ -27,7 +28,7 @@ static int run_count;
 
 static void add_record(struct buf *out, int number)
 {
-    static const char body[1 << 20];
+    static const char body[3 << 20];
     const struct msg m = {.topic = STR_LIT("T1"),
                           .body = {body, broker.task_size},
                           .queue_offset = number,
@@ -46,7 +47,7 @@ static void respond_with_tasks(const struct rem_command *r, int count)
     rem_frame_i64(&f, "popTime", now);
     rem_frame_i64(&f, "invisibleTime", INVISIBLE_MS);
     rem_frame_i64(&f, "reviveQid", 0);
-    rem_frame_i64(&f, "restNum", TASKS - broker.popped - count);
+    rem_frame_i64(&f, "restNum", broker.trickles ? 0 : TASKS - broker.popped - count);
     rem_frame_header_end(&f, REM_FLAG_RESPONSE, r->opaque, STR_NULL);
     for (int i = 0; i < count; i++) {
         broker.tasks[broker.popped].pop_time = now;
@@ -70,7 +71,7 @@ static void serve_consumer(int fd, const struct rem_command *r)
 {
     struct rem_frame f;
     bool pops = r->code == REQ_POP_MESSAGE;
-    if (fd == 0 || r->code == REQ_NOTIFICATION || (pops && broker.popped == TASKS))
+    if (fd == 0 || (r->code == REQ_NOTIFICATION && !broker.trickles) || (pops && broker.popped == TASKS))
         return;
     assert_true(broker.fd == 0 || broker.fd == fd);
     broker.fd = fd;
@@ -80,8 +81,8 @@ static void serve_consumer(int fd, const struct rem_command *r)
         respond_with_tasks(r, (int)min_i64(most, TASKS - broker.popped));
         return;
     }
-    rem_frame_begin(&f, &broker.link,
-                    r->code == REQ_BATCH_ACK_MESSAGE ? RESP_REQUEST_CODE_NOT_SUPPORTED : RESP_SUCCESS);
+    bool is_unknown = r->code == REQ_BATCH_ACK_MESSAGE || r->code == REQ_NOTIFICATION;
+    rem_frame_begin(&f, &broker.link, is_unknown ? RESP_REQUEST_CODE_NOT_SUPPORTED : RESP_SUCCESS);
     if (r->code == REQ_ACK_MESSAGE) {
         task_of(r)->is_acked = true;
     } else if (r->code == REQ_CHANGE_MESSAGE_INVISIBLETIME) {
@@ -135,19 +136,20 @@ static bool are_all_acked(void)
 }
 
 /* Runs all tasks, each for 20 s. */
-static void work(size_t task_size)
+static void work(size_t task_size, bool trickles)
 {
     begin(1, (const char *[]){"popConsumer", "true", "popInvisibleTime", "30000", "popRenewLimit", "3600000", NULL});
     sim.serve_consumer = serve_consumer;
     sim.serves_all = sim.lacks_b = true;
     memset(&broker, 0, sizeof broker);
     broker.task_size = task_size;
+    broker.trickles = trickles;
     run_count = 0;
     k = crocket_consumer_new(client, "g", NULL);
     assert_true(crocket_subscribe(k, "T1", "*", NULL));
     crocket_set_at_once(k, AT_ONCE);
     assert_true(crocket_consume(k, keep, NULL, NULL));
-    for (int64_t until = clock_wall_ms() + 200 * SECOND_MS; !are_all_acked(); now_ns += STEP_MS * INT64_C(1000000)) {
+    for (int64_t until = clock_wall_ms() + 400 * SECOND_MS; !are_all_acked(); now_ns += STEP_MS * INT64_C(1000000)) {
         assert_true(clock_wall_ms() < until);
         carry();
         crocket_run(client);
@@ -161,7 +163,7 @@ static void work(size_t task_size)
 
 static void large_tasks_come_one_by_one_and_count_from_their_pop(void **state)
 {
-    work(300000);
+    work(300000, false);
     assert_int_equal(broker.largest_pop, 1);
     assert_in_range(broker.tasks[0].first_hidden_ms, INVISIBLE_MS / 3 - SECOND_MS,
                     INVISIBLE_MS / 3 + 3 * SECOND_MS / 2);
@@ -169,13 +171,18 @@ static void large_tasks_come_one_by_one_and_count_from_their_pop(void **state)
 
 static void small_tasks_come_together(void **state)
 {
-    work(100);
+    work(100, false);
     assert_true(broker.largest_pop > 1);
 }
 
 static void a_renewal_waits_behind_a_large_response(void **state)
 {
-    work(1 << 20);
+    work(1 << 20, false);
+}
+
+static void a_task_from_a_waiting_pop_counts_from_its_first_bytes(void **state)
+{
+    work((size_t)INVISIBLE_MS * 3 / 4 * BYTES_PER_MS, true);
 }
 
 int main(void)
@@ -184,6 +191,7 @@ int main(void)
         cmocka_unit_test(large_tasks_come_one_by_one_and_count_from_their_pop),
         cmocka_unit_test(small_tasks_come_together),
         cmocka_unit_test(a_renewal_waits_behind_a_large_response),
+        cmocka_unit_test(a_task_from_a_waiting_pop_counts_from_its_first_bytes),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
