@@ -5,12 +5,13 @@
 #include <stddef.h>
 
 static _Atomic(const struct intake *) turn;
-static _Atomic int64_t running;
+static _Atomic int64_t running, filling;
 
 static void forget_parent(void)
 {
     turn = NULL;
     running = 0;
+    filling = 0;
 }
 
 static void watch_forks(void)
@@ -32,6 +33,16 @@ void alone_count_running(int64_t change)
 bool alone_is_any_running(void)
 {
     return running > 0;
+}
+
+void alone_count_filling(int64_t change)
+{
+    filling += change;
+}
+
+bool alone_is_any_filling(void)
+{
+    return filling > 0;
 }
 
 void alone_take_turn(const struct intake *in)

@@ -16,6 +16,9 @@ void alone_init(void);
 /* Changes the number of popped messages that the application works on. */
 void alone_count_running(int64_t change);
 bool alone_is_any_running(void);
+/* Changes the number of consumers whose application keeps messages and has room for more, as when it fills a batch. */
+void alone_count_filling(int64_t change);
+bool alone_is_any_filling(void);
 
 /* Takes the turn, unless another consumer has it. While one has it, the others begin no message. */
 void alone_take_turn(const struct intake *in);

@@ -3,10 +3,15 @@
  * A message that is about to run out of attempts that way therefore runs alone in its process, and the broker notes
  * that first. Only a message that comes back with this note becomes a dead letter without a result. RocketMQ's brokers
  * keep no such note.
+ *
+ * An application that keeps messages may be waiting for a full batch, which looks the same as slow work. So a lone run
+ * holds it up only for a limited time, which doubles with each further attempt until slow work fits into it.
  */
 #include "sdk/consumer/intake.h"
 
+#include "base/log.h"
 #include "base/minmax.h"
+#include "os/clock.h"
 #include "sdk/consumer/alone.h"
 #include "sdk/consumer/consumer.h"
 
@@ -16,7 +21,9 @@ enum {
     SECOND_MS = 1000,
     UNLIMITED = INT32_MAX,
     BATCH = 32,
-    TURN_MS = 50, /* how often a member looks whether it still has to wait for the others of its process */
+    TURN_MS = 50,  /* how often a member looks whether it still has to wait for the others of its process */
+    PATIENCE = 10, /* of a first lone run, in multiples of popInvisibleTime */
+    DOUBLINGS_MAX = 20,
 };
 
 static void go_on_now(struct net_loop *l, struct net_timer *t)
@@ -38,6 +45,8 @@ void intake_end(crocket_consumer *k)
     net_timer_cancel(consumer_loop(k), &in->go_on);
     alone_count_running(-in->counted);
     in->counted = 0;
+    alone_count_filling(-(int64_t)in->is_filling);
+    in->is_filling = false;
     alone_end_turn(in);
 }
 
@@ -151,6 +160,10 @@ static void count_running(crocket_consumer *k)
     if (running != in->counted)
         alone_count_running(running - in->counted);
     in->counted = running;
+    bool is_filling = in->leases[LEASE_PENDING] > 0 && in_hand(in) < in->at_once;
+    if (is_filling != in->is_filling)
+        alone_count_filling(is_filling ? 1 : -1);
+    in->is_filling = is_filling;
 }
 
 static bool is_process_clear_for(const struct intake *in)
@@ -168,6 +181,7 @@ static void end_alone(struct intake *in)
 static void choose_alone(struct intake *in)
 {
     end_alone(in);
+    in->alone_ms = clock_mono_ms();
     for (struct list *n = in->waiting.next; in->suspects && !in->alone && n != &in->waiting; n = n->next)
         if (LIST_ENTRY(n, struct lease, node)->runs_alone)
             in->alone = LIST_ENTRY(n, struct lease, node);
@@ -188,14 +202,61 @@ bool intake_awaits_others(const struct lease *l)
     return l == in->alone && l->stage == LEASE_WAITING && !is_process_clear_for(in);
 }
 
-void intake_noted(const struct lease *l)
+/* All suspects run beside the others, or each of them would hold up the same batch again. */
+static void let_batch_fill(crocket_consumer *k)
+{
+    struct intake *in = &k->intake;
+    LOG_LIMITED(
+        LOG_WARN, "consumer",
+        "group %s has waited %lld s to run a message alone after a crash, and now runs it beside others: report "
+        "each result without waiting for further messages",
+        k->part.group, (long long)(clock_mono_ms() - in->alone_ms) / SECOND_MS);
+    in->alone->runs_alone = false;
+    LIST_EACH(l, &in->waiting, struct lease, node)
+        l->runs_alone = false;
+    in->suspects = 0;
+    in->lets_fill = true;
+    end_alone(in);
+    net_timer_set(consumer_loop(k), &in->go_on, 0);
+}
+
+void intake_noted(const struct lease *l, bool ok)
 {
     crocket_consumer *k = l->q->k;
-    if (l != k->intake.alone || l->stage != LEASE_WAITING)
+    struct intake *in = &k->intake;
+    if (l != in->alone)
         return;
-    if (k->intake.note == ALONE_NOTING) /* without the note, after a failure, it merely gets another attempt */
-        k->intake.note = ALONE_NOTED;
-    net_timer_set(consumer_loop(k), &k->intake.go_on, 0);
+    if (in->note == ALONE_REVOKING && ok) {
+        let_batch_fill(k);
+        return;
+    }
+    if (in->note == ALONE_NOTING)
+        in->alone_ms = clock_mono_ms();
+    /* Without the note, after a failure, the message merely gets another attempt. */
+    if (in->note == ALONE_NOTING || in->note == ALONE_REVOKING)
+        in->note = ALONE_NOTED;
+    if (l->stage == LEASE_WAITING)
+        net_timer_set(consumer_loop(k), &in->go_on, 0);
+}
+
+static int64_t patience_ms(const struct lease *l)
+{
+    int64_t extra_attempts = max_i64(-retry_left(l->h, POP_RETRIES), 0);
+    return (int64_t)l->q->k->part.conf.popInvisibleTime * PATIENCE << min_i64(extra_attempts, DOUBLINGS_MAX);
+}
+
+void intake_look(crocket_consumer *k, int64_t now_ms)
+{
+    struct intake *in = &k->intake;
+    if (in->alone == NULL || in->alone->is_asking || !alone_is_any_filling() ||
+        now_ms - in->alone_ms < patience_ms(in->alone))
+        return;
+    if (in->note == ALONE_UNNOTED) {
+        let_batch_fill(k);
+    } else { /* the note goes first, or the message would be blamed for a neighbour's crash */
+        in->note = ALONE_REVOKING;
+        lease_note_alone(in->alone, false);
+    }
 }
 
 /* ---- messages ---- */
@@ -256,7 +317,7 @@ void intake_add(struct held_message *h)
         return;
     }
     intake_move(h->lease, LEASE_WAITING);
-    if (is_retry && can_run_alone(h->q->k) && must_run_alone(h)) {
+    if (is_retry && !in->lets_fill && can_run_alone(h->q->k) && must_run_alone(h)) {
         h->lease->runs_alone = true;
         in->suspects++;
         if (in->alone == NULL)
@@ -273,6 +334,8 @@ void intake_finish(struct held_message *h)
         l->begun_ms = max_i64(atomic_load(&h->begun_ms), 0);
     if (l->begun_ms && now_ms - l->begun_ms < SECOND_MS)
         count_quick(&k->intake, now_ms);
+    k->intake.alone_ms = now_ms;
+    k->intake.lets_fill = false;
     intake_move(l, LEASE_DONE);
 }
 
@@ -293,7 +356,7 @@ static void take_turns(crocket_consumer *k)
         alone_take_turn(in);
     if (wants_turn && is_process_clear_for(in) && !in->alone->is_asking) {
         in->note = ALONE_NOTING;
-        lease_note_alone(in->alone);
+        lease_note_alone(in->alone, true);
     } else if ((wants_turn || (in->queues && stands_back(k))) && !k->ending) {
         net_timer_set(consumer_loop(k), &in->go_on, TURN_MS);
     }

@@ -25,7 +25,10 @@ struct intake {
     int64_t second, quick, quick_before; /* messages that were finished quickly in this second, and in the one before */
 
     struct lease *alone; /* the message that runs alone, or waits to; NULL: none */
-    enum { ALONE_UNNOTED, ALONE_NOTING, ALONE_NOTED } note;
+    enum { ALONE_UNNOTED, ALONE_NOTING, ALONE_NOTED, ALONE_REVOKING } note;
+    int64_t alone_ms; /* when the lone run last got a step further */
+    bool lets_fill;   /* a lone run was given up, and none begins before the next result */
+    bool is_filling;  /* this member's part of alone_count_filling */
     int64_t suspects; /* leases that have to run alone */
     int64_t counted;  /* this member's part of alone_count_running */
     struct net_timer go_on;
@@ -44,7 +47,10 @@ bool intake_may_begin(const struct lease *l);
 void intake_finish(struct held_message *h);
 /* Returns whether the message is the next to run alone, and others of the process have yet to end. */
 bool intake_awaits_others(const struct lease *l);
-void intake_noted(const struct lease *l);
+/* Called after each renewal. ok: the broker has made it. */
+void intake_noted(const struct lease *l, bool ok);
+/* Gives up a lone run that may be keeping the application from filling a batch. Called each second. */
+void intake_look(crocket_consumer *k, int64_t now_ms);
 bool intake_has_surplus(const crocket_consumer *k);
 /* Begins the messages that may begin, and lets queues pop if there is room. */
 void intake_go_on(crocket_consumer *k);

@@ -205,12 +205,13 @@ static void renewed(void *lease, const struct rem_command *answer, const char *w
 {
     struct lease *l = lease;
     struct process_queue *q = l->q;
-    if (!take_renewal(l, answer)) {
+    bool ok = take_renewal(l, answer);
+    if (!ok) {
         warn_of_failed_renewal(q, answer, why);
         route_doubt(route_now(q->k->part.core, str_from(q->queue->topic)));
     }
     end_asking(l);
-    intake_noted(l);
+    intake_noted(l, ok);
     if (l->has_result) {
         l->has_result = false;
         q->k->late_results--;
@@ -231,9 +232,9 @@ static void renew(struct lease *l, struct lease_result how)
     pop_ask(l->q, handle_of(l), how, renewed, l);
 }
 
-void lease_note_alone(struct lease *l)
+void lease_note_alone(struct lease *l, bool is_alone)
 {
-    renew(l, (struct lease_result){l->q->k->part.conf.popInvisibleTime, .reason = RAN_ALONE});
+    renew(l, (struct lease_result){l->q->k->part.conf.popInvisibleTime, .reason = is_alone ? RAN_ALONE : NULL});
 }
 
 bool lease_has_run_alone(const crocket_message *m)

@@ -58,8 +58,8 @@ void lease_abandon(struct held_message *h);
 void leases_look(struct process_queue *q, int64_t now_ms);
 
 /* Notes at the broker that the message runs alone, and then calls intake_noted. If it is delivered again with that note,
- * it has ended its consumer or outlasted its time without the help of another message. */
-void lease_note_alone(struct lease *l);
+ * it has ended its consumer or outlasted its time without the help of another message. is_alone false takes the note back. */
+void lease_note_alone(struct lease *l, bool is_alone);
 bool lease_has_run_alone(const crocket_message *m);
 
 #endif

@@ -391,6 +391,7 @@ void pop(struct process_queue *q, struct server *s)
 
 void pop_look(struct process_queue *q, int64_t now_ms)
 {
+    intake_look(q->k, now_ms);
     leases_look(q, now_ms);
     if (q->leaving) {
         queue_leave_soon(q);

@@ -557,6 +557,47 @@ static void handlers_without_a_limit_fill_their_batch_after_crashes(void **state
     assert_int_equal(held_count, 10);
 }
 
+static void poll_for_ms(int64_t ms)
+{
+    for (; ms > 0; ms -= SECOND_MS, pass_in_steps(SECOND_MS, 50))
+        held_count += (int)crocket_take_many(k, held + held_count, 32, 0, NULL);
+}
+
+/* The application reports nothing before it has four messages. The suspects come first, or after two others. */
+static void a_worker_fills_its_batch_after_crashes(void **state)
+{
+    for (int others = 0; others <= 2; others += 2) {
+        prepare("3600000", 4);
+        add_tasks(0, others);
+        poll_for_ms(3 * SECOND_MS);
+        add_tasks(0, 8);
+        for (int i = others; i < others + 5; i++)
+            broker.tasks[i].retries = 2;
+        poll_for_ms(290 * SECOND_MS);
+        assert_int_equal(held_count, others ? others : 1);
+        poll_for_ms(20 * SECOND_MS);
+        assert_int_equal(held_count, 4);
+        assert_int_equal(count_noted(), 0);
+        assert_int_equal(broker.wrong_handles, 0);
+        while (held_count)
+            finish(CROCKET_CONSUME_SUCCESS);
+        poll_for_ms(10 * SECOND_MS);
+        assert_int_equal(count_noted(), 1); /* the next suspect runs alone again */
+        stop(NULL);
+    }
+}
+
+static void a_slow_task_gets_a_longer_lone_run_with_each_attempt(void **state)
+{
+    prepare("3600000", 4);
+    add_tasks(0, 5);
+    broker.tasks[0].retries = 4;
+    poll_for_ms(1190 * SECOND_MS);
+    assert_true(held_count == 1 && count_noted() == 1);
+    poll_for_ms(20 * SECOND_MS);
+    assert_true(held_count == 4 && count_noted() == 0);
+}
+
 /* The first consumer hangs instead of dying: its messages come back all the same. */
 static void only_what_ran_alone_dies_without_a_result(void **state)
 {
@@ -608,6 +649,8 @@ int main(void)
         T(a_failure_without_a_reason_is_no_crash),
         T(polls_without_a_limit_fill_their_batch_after_crashes),
         T(handlers_without_a_limit_fill_their_batch_after_crashes),
+        cmocka_unit_test(a_worker_fills_its_batch_after_crashes),
+        T(a_slow_task_gets_a_longer_lone_run_with_each_attempt),
         cmocka_unit_test(only_what_ran_alone_dies_without_a_result),
         cmocka_unit_test(a_stop_costs_no_attempt),
     };
