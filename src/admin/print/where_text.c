@@ -14,6 +14,13 @@ __attribute__((format(printf, 2, 3))) static const char *say(char out[WHERE_TEXT
     return out;
 }
 
+/* A cancellation and a group without retries are recorded as skips, too: only the detail tells them from a reset. */
+static struct str reason_of(const struct discard *d)
+{
+    bool has_own = (d->reason == DISCARD_SKIPPED && d->detail.len) || discard_is_hidden(d);
+    return has_own ? d->detail : str_from(discard_reason_text(d->reason));
+}
+
 const char *where_place_text(const struct rmq_where *w, char out[WHERE_TEXT])
 {
     char time[TIME_TEXT];
@@ -35,7 +42,7 @@ const char *where_place_text(const struct rmq_where *w, char out[WHERE_TEXT])
     case PLACE_DISCARDED:
         if (w->discard && discard_is_hidden(&w->discard->what))
             return say(out, "is not delivered any more: %.*s", STR_ARG(w->discard->what.detail));
-        return say(out, "was not delivered: %s, at %s", w->discard ? discard_reason_text(w->discard->what.reason) : "",
+        return say(out, "was not delivered: %.*s, at %s", STR_ARG(w->discard ? reason_of(&w->discard->what) : STR_NULL),
                    time);
     }
     return "is in its queue";
@@ -60,11 +67,7 @@ static const char *unread_text(const struct rmq_where_group *g, char out[WHERE_T
 
 static const char *discarded_text(const struct rmq_where_group *g, const char *when, char out[WHERE_TEXT])
 {
-    const struct discard *d = &g->discard->what;
-    /* A group without retries skips messages, too: only the detail tells that from an operator's order. */
-    struct str reason = (d->reason == DISCARD_SKIPPED && d->detail.len) || discard_is_hidden(d)
-                            ? d->detail
-                            : str_from(discard_reason_text(d->reason));
+    const struct str reason = reason_of(&g->discard->what);
     return say(out, "%s: %.*s%s", g->was_fetched ? "fetched, but not acknowledged" : "not delivered", STR_ARG(reason),
                when);
 }

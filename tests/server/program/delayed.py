@@ -56,7 +56,7 @@ for _ in range(2):
 assert states("delayed orders --key order-7 --cancel") == (1, ["cancelled", "notCancellable"])
 exits(1, "not cancellable: it was sent with a delay level", "delayed orders --key order-7 --cancel")
 assert [printed(f"delayed {topic}")["total"] for topic in ("orders", "other")] == [4, 3]
-says("not delivered.*by an operator", f"where {timed} -t orders")
+says("not delivered: cancelled before its delivery time", f"where {timed} -t orders")
 
 # The console cancels the messages that it has shown, and only in their own topic.
 shown = console("?topic=other&key=order-9")["messages"]
