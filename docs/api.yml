@@ -790,6 +790,7 @@ paths:
               properties:
                 name: {type: string}
                 before: {type: integer, description: "Only those stored before this time. Absent: all"}
+                upTo: {type: array, description: "That of the preview, so that later messages stay", items: {type: object}}
                 preview: {type: boolean}
             example: {name: described}
       responses:
@@ -1487,6 +1488,15 @@ components:
               messages: {type: integer, description: "Messages that are deleted, or that a new retention hides at once"}
               wait: {$ref: "#/components/schemas/QueuesWait"}
               becomesLane: {type: boolean, description: The new lane is a group that exists}
+              upTo:
+                type: array
+                description: Where the counts of a purge's preview end
+                items:
+                  required: [broker, before, logEnd]
+                  properties:
+                    broker: {type: string}
+                    before: {type: integer}
+                    logEnd: {type: integer}
               retries: {type: integer, description: Retries that a purge leaves}
               delayed: {type: integer, description: Delayed messages that a purge leaves}
               again: {type: integer, description: Messages that are consumed again}

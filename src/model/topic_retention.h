@@ -37,12 +37,14 @@ struct purge_order {
     struct str topic;
     int64_t before_ms; /* only messages that were stored before this time; 0: all */
     struct str ends;   /* "QUEUE:OFFSET,...": refused if it would purge from these offsets on, or in other queues */
+    int64_t log_end;   /* with before_ms: only messages before this offset of the log; 0: all */
 };
 
 struct purge_counts {
     int64_t purged, left;
     int64_t retries; /* that wait in the topic's groups; for groups that pull, also those of their other topics */
     int64_t delayed;
+    int64_t before_ms, log_end; /* of one broker: an order with these purges what was counted; 0: it does not tell */
 };
 
 /* Returns why single messages of such a topic can neither expire nor be purged; NULL: they can. */

@@ -369,6 +369,8 @@ export interface Effect {
   retries?: number;
   delayed?: number;
   becomesLane?: boolean;
+  /** Where the counts end. The change gets it back, and goes no further. */
+  upTo?: object[];
   /** Seconds until consumers know the new queues; the change is made only by the step "switch". */
   wait?: number;
   /** What the change can lose, and keys that it moves. */

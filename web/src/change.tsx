@@ -174,7 +174,7 @@ function Open<T>(props: Wish<T>): JSX.Element {
         <button class={props.fields.length > 0 && !props.danger ? "main" : undefined} disabled={busy}>{props.preview ? `${props.title} …` : props.title}</button>
       </form>
       {would !== undefined && (
-        <Confirm title={props.title} effect={would.effect} danger={props.danger} typed={props.typed} busy={busy} act={() => void change(would.given)} back={() => setWould(undefined)} />
+        <Confirm title={props.title} effect={would.effect} danger={props.danger} typed={props.typed} busy={busy} act={() => void ask(() => change({ ...would.given, upTo: would.effect.upTo }))} back={() => setWould(undefined)} />
       )}
       {waiting > 0 && <p role="timer">{t("Keep this page open until consumers know the new queues")}: {waiting} s</p>}
       {said !== undefined && <p ref={outcome} tabIndex={-1} class={said.bad ? "alarm" : "good"} role={said.bad ? "alert" : "status"}>{said.text}</p>}

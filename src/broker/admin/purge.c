@@ -54,14 +54,18 @@ static bool check(struct broker *b, const struct topic *t, const struct purge_or
 }
 
 /* Returns a purge that includes the last one. Later messages have a later time: a mirror goes by that. */
-static struct topic_purge next_purge(struct broker *b, struct topic_purge last, int64_t before_ms)
+static struct topic_purge next_purge(struct broker *b, struct topic_purge last, const struct purge_order *order)
 {
+    const int64_t before_ms = order->before_ms;
     int64_t now = clock_wall_ms(), newest = store_last_time(b->store);
     int64_t time = before_ms ? before_ms - 1 : now > newest ? now : newest;
     if (before_ms && time <= last.time_ms)
         return last;
     thread_sleep_ms(2);
-    return (struct topic_purge){store_queued_end(b->store), time > last.time_ms ? time : last.time_ms};
+    int64_t end = store_queued_end(b->store);
+    if (before_ms && order->log_end > 0 && order->log_end < end)
+        end = order->log_end > last.log_end ? order->log_end : last.log_end;
+    return (struct topic_purge){end, time > last.time_ms ? time : last.time_ms};
 }
 
 static int64_t end_of(struct str ends, int32_t queue_id)
@@ -106,13 +110,15 @@ static bool purge(struct purging *p, const struct topic *t, const struct purge_o
 {
     struct broker *b = p->b;
     struct err err;
-    const struct topic_purge next = next_purge(b, topic_limits_of(b->topics, t).purge, order->before_ms);
+    const struct topic_purge next = next_purge(b, topic_limits_of(b->topics, t).purge, order);
     /* So the log keeps its length, and all that is purged is visible to the count. */
     if (!store_wait_flushed(b->store, next.log_end) || !replicas_await(b->replicas, next.log_end))
         return refuse(no, REFUSED_SYSTEM_BUSY,
                       "topic %s is not purged: the disk or the replicas lack the newest messages. Try again later",
                       t->name.ptr);
     p->rule.purge = next;
+    p->out->before_ms = next.time_ms + 1;
+    p->out->log_end = next.log_end;
     topic_each_floor(b->topics, t, count, p);
     if (p->unread)
         return refuse(no, REFUSED_SYSTEM_ERROR,

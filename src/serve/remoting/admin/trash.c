@@ -70,11 +70,12 @@ static bool handle_emptied(struct rem_request *rq, const void *header, struct jw
 static bool handle_purge(struct rem_request *rq, const void *header, struct jw *w, struct refusal *no)
 {
     const struct purge_req *h = header;
-    const struct purge_order order = {h->topic, h->before, h->ends};
+    const struct purge_order order = {h->topic, h->before, h->ends, h->log_end};
     struct purge_counts n;
     if (!topic_purge(face_of(rq)->broker, CALLER(rq), &order, rq->cmd->code == REQ_COUNT_PURGE, &n, no))
         return false;
-    jw_object(w, JW("purged", n.purged), JW("left", n.left), JW("retries", n.retries), JW("delayed", n.delayed));
+    jw_object(w, JW("purged", n.purged), JW("left", n.left), JW("retries", n.retries), JW("delayed", n.delayed),
+              JW("before", n.before_ms), JW("logEnd", n.log_end));
     return true;
 }
 
