@@ -924,6 +924,9 @@ paths:
               properties:
                 group: {type: string}
                 id: {type: string, description: The client's id}
+                broker: {type: string, description: "With queue and offset: which letter, since a message that dies again keeps its id"}
+                queue: {type: integer}
+                offset: {type: integer}
                 body: {type: string, description: "New body; absent: unchanged"}
                 once: {type: boolean, description: Refuses a dead letter that has been resent}
       responses:

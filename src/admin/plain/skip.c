@@ -56,7 +56,8 @@ static int skip_nothing(struct plain *p, struct err *err)
 {
     struct admin *a = p->a;
     const char *id = admin_option(a, "id");
-    if (id && rmq_find_dead_letter(&a->client, str_from(p->name), str_from(id), &(struct rmq_found){0}, IGNORED) == 0)
+    if (id &&
+        rmq_find_dead_letter(&a->client, str_from(p->name), str_from(id), NULL, &(struct rmq_found){0}, IGNORED) == 0)
         return leave_unchanged(p, PLAIN_TEXT(a, "message %s is a dead letter already, and blocks no queue", id));
     return err_set(
         err, ENOENT,

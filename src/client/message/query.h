@@ -85,8 +85,15 @@ int rmq_resent(struct rmq_client *c, struct str broker_name, struct str group, s
 int rmq_keep_resent(struct rmq_client *c, struct str broker_name, struct str group, struct err *err);
 bool rmq_is_resent(const struct rmq_resent *r, const struct msg *dead);
 
-/* Finds the newest dead letter of the group with that message id that has not been resent, or else the newest. */
-int rmq_find_dead_letter(struct rmq_client *c, struct str group, struct str id, struct rmq_found *out, struct err *err);
+/* A message that dies again keeps its id, so only the place tells its dead letters apart. */
+struct rmq_letter_place {
+    struct str broker;
+    int32_t queue_id;
+    int64_t offset;
+};
+/* Finds the newest dead letter of the group with that message id that has not been resent, or else the newest. at: only the one there; may be NULL. */
+int rmq_find_dead_letter(struct rmq_client *c, struct str group, struct str id, const struct rmq_letter_place *at,
+                         struct rmq_found *out, struct err *err);
 /* Fails with EDOM if the group has no retry queues: its broker answers "done" to a retry, and drops it. */
 int rmq_check_retries(struct rmq_client *c, const char *address, struct str group, struct err *err);
 /*

@@ -31,8 +31,8 @@ function Letters(props: { group: string; items: Message[] }): JSX.Element {
                 title={again ? t("Resend once more") : t("Resend to the group")}
                 about={again ? t("This dead letter has been resent or dropped. The group would get it another time") : undefined}
                 call="dead-letter/resend"
-                fields={m.text !== undefined && m.cut !== true ? [{ name: "body", title: t("Body"), long: true, value: m.text }] : []}
-                prepare={(given) => ({ group: props.group, id: m.id, once: !again, body: isEdited(given["body"], m) ? given["body"] : undefined })}
+                fields={m.text !== undefined && m.cut !== true ? [{ name: "body", title: t("Body"), long: true, value: m.text, needed: m.text !== "" }] : []}
+                prepare={(given) => ({ group: props.group, id: m.id, broker: m.broker, queue: m.queue, offset: m.offset, once: !again, body: isEdited(given["body"], m) ? given["body"] : undefined })}
                 done={() => t("Resent")}
               />
             </section>

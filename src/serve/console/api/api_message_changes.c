@@ -87,12 +87,19 @@ int api_consume(struct api *a)
 }
 
 /* Sends a dead letter back to its group. "body": a new body; if absent, the body stays unchanged. "once": refuses
- * one that has been resent. */
+ * one that has been resent. "broker", "queue", "offset": which of the letters with this id. */
 int api_resend(struct api *a)
 {
     struct str group = api_given(a, "group"), id = api_given(a, "id"), body = json_str(a->given, "body");
     struct rmq_found dead;
-    if (str_is_null(group) || str_is_null(id) || rmq_find_dead_letter(a->client, group, id, &dead, &a->err))
+    struct rmq_letter_place at = {json_str(a->given, "broker"), .offset = json_i64(a->given, "offset", -1)};
+    const bool has_place = json_get(a->given, "broker") || json_get(a->given, "queue") || json_get(a->given, "offset");
+    if (has_place && (at.broker.len == 0 || !str_to_i32(json_str(a->given, "queue"), &at.queue_id) || at.offset < 0))
+        return err_set(&a->err, EINVAL, "the place of a dead letter needs broker, queue and offset");
+    if (!str_is_null(body) && body.len == 0)
+        return err_set(&a->err, EINVAL, "a message needs a body");
+    if (str_is_null(group) || str_is_null(id) ||
+        rmq_find_dead_letter(a->client, group, id, has_place ? &at : NULL, &dead, &a->err))
         return -1;
     if (dead.is_resent && json_bool(a->given, "once", false))
         return err_set(&a->err, EEXIST, "dead letter %.*s has been resent already, or dropped", STR_ARG(id));
