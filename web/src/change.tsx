@@ -90,6 +90,13 @@ function Confirm(props: { title: string; effect: Effect; danger?: boolean; typed
   );
 }
 
+/** A change is often done before the second click, which would repeat it, or press the button that has taken its place. */
+export function ignoreSecondClick(event: MouseEvent): void {
+  if (event.detail < 2 || !(event.target instanceof Element) || event.target.closest("button:not([data-repeats])") === null) return;
+  event.preventDefault();
+  event.stopPropagation();
+}
+
 let allowed = true;
 
 /** Users who may only read get no forms. The brokers would refuse the changes anyway. */
@@ -115,7 +122,10 @@ function Open<T>(props: Wish<T>): JSX.Element {
   const [busy, setBusy] = useState(false);
   const [waiting, setWaiting] = useState(0);
   const [would, setWould] = useState<{ given: Given; effect: Effect } | undefined>();
+  const running = useRef(false); // a button is disabled only with the next paint
   const ask = async (act: () => Promise<void>): Promise<void> => {
+    if (running.current) return;
+    running.current = true;
     setBusy(true);
     setSaid(undefined);
     try {
@@ -123,6 +133,7 @@ function Open<T>(props: Wish<T>): JSX.Element {
     } catch (error) {
       setSaid({ text: (error as Error).message, bad: true });
     }
+    running.current = false;
     setBusy(false);
   };
   const inSteps = async (given: Given): Promise<T & Partial<Effect>> => {
@@ -135,19 +146,18 @@ function Open<T>(props: Wish<T>): JSX.Element {
     setWaiting(0);
     return post<T & Partial<Effect>>(props.call, { ...given, step: "switch" });
   };
-  const change = (given: Given): Promise<void> =>
-    ask(async () => {
-      const answer = await (props.steps ? inSteps(given) : post<T & Partial<Effect>>(props.call, given));
-      const failed = (answer.changes ?? []).filter((c) => c.error !== undefined);
-      const warnings = answer.warnings?.filter((text) => !would?.effect.warnings?.includes(text));
-      const bad = failed.length > 0;
-      setWould(undefined);
-      setSaid({ text: bad ? [...new Set(failed.map((c) => `${c.where}: ${c.error}`))].join("\n") : props.done(answer), bad, warnings });
-      askAgain();
-      if (bad) return;
-      if ("secret" in given) form.current?.reset(); // it must not stay on the screen
-      props.then?.();
-    });
+  const change = async (given: Given): Promise<void> => {
+    const answer = await (props.steps ? inSteps(given) : post<T & Partial<Effect>>(props.call, given));
+    const failed = (answer.changes ?? []).filter((c) => c.error !== undefined);
+    const warnings = answer.warnings?.filter((text) => !would?.effect.warnings?.includes(text));
+    const bad = failed.length > 0;
+    setWould(undefined);
+    setSaid({ text: bad ? [...new Set(failed.map((c) => `${c.where}: ${c.error}`))].join("\n") : props.done(answer), bad, warnings });
+    askAgain();
+    if (bad) return;
+    if ("secret" in given) form.current?.reset(); // it must not stay on the screen
+    props.then?.();
+  };
   const submit = (event: Event): void => {
     event.preventDefault();
     const filled: Parameters = { ...props.fixed };

@@ -1,6 +1,7 @@
 /** Chooses the page by the address: #/topics?q=orders&page=1 */
 import { render, type JSX } from "preact";
 import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
+import { ignoreSecondClick } from "./change";
 import { BrokerPage, Brokers } from "./pages/brokers";
 import { DeadLetters } from "./pages/dead";
 import { DelayedPage } from "./pages/delayed";
@@ -158,5 +159,6 @@ function Console(props: { session: Session }): JSX.Element {
   );
 }
 
+document.addEventListener("click", ignoreSecondClick, true);
 document.documentElement.lang = currentLanguage();
 render(<Gate>{(session) => <Console session={session} />}</Gate>, document.body);

@@ -255,9 +255,9 @@ function Pages<T>(props: { place: Place; of: Page<T> }): JSX.Element {
   if (matched === 0 && !several) return <></>;
   return (
     <div class="pages">
-      {several && <button disabled={page === 0} onClick={() => go(page - 1)}>{t("Previous")}</button>}
+      {several && <button data-repeats disabled={page === 0} onClick={() => go(page - 1)}>{t("Previous")}</button>}
       <span role="status">{count(first)}–{count(last)} {t("of")} {count(matched)}</span>
-      {several && <button disabled={last >= matched} onClick={() => go(page + 1)}>{t("Next")}</button>}
+      {several && <button data-repeats disabled={last >= matched} onClick={() => go(page + 1)}>{t("Next")}</button>}
     </div>
   );
 }

@@ -105,9 +105,9 @@ export function Picker(props: { range: Range; go: Go; children: ComponentChildre
   const choose = (next: number): void => go(live ? untilNow(next) : ending((from + to + next) / 2, next));
   return (
     <div class="range" role="group" aria-label={t("Time")}>
-      <button aria-label={t("Earlier")} title={t("Earlier")} onClick={() => go(ending(from, span))}>←</button>
+      <button data-repeats aria-label={t("Earlier")} title={t("Earlier")} onClick={() => go(ending(from, span))}>←</button>
       {spans.map(([title, next]) => <button aria-pressed={next === span} onClick={() => choose(next)}>{t(title)}</button>)}
-      <button aria-label={t("Later")} title={t("Later")} disabled={live} onClick={() => go(ending(to + span, span))}>→</button>
+      <button data-repeats aria-label={t("Later")} title={t("Later")} disabled={live} onClick={() => go(ending(to + span, span))}>→</button>
       {!live && <button onClick={() => go(untilNow(span))}>{t("Now")}</button>}
       <span class="soft">{period(from, to)}</span>
       {props.children}

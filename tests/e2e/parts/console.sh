@@ -270,6 +270,7 @@ part_console() {
     console_tells_of_the_lag # before the cache of the slow consumer is full
     console_controls
     console_browses 'it resends, drops and cancels what it has shown' sorting
+    console_browses 'it does what was confirmed, once' confirmed
     if server_stop "$kind" "$dir"; then pass 'console: the server ends well'; else fail 'console: the server ends well'; fi
 }
 

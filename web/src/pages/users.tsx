@@ -43,7 +43,7 @@ function One(props: { user: User }): JSX.Element {
               { title: t("From addresses"), cell: (p) => p.sourceIps.join(", ") },
               {
                 title: t("Remove"),
-                cell: (p) => <Act title={t("Remove")} call="user/disallow" given={{ name: user.name, resource: p.resource }} done={t("Done")} />,
+                cell: (p) => <Act key={p.resource} title={t("Remove")} call="user/disallow" given={{ name: user.name, resource: p.resource }} done={t("Done")} />,
               },
             ]}
           />
