@@ -1387,6 +1387,7 @@ paths:
                 actions: {type: string, description: "Pub, Sub, Get, List, Create, Update, Delete, All; separated by commas"}
                 decision: {type: string, enum: [Allow, Deny]}
                 sourceIps: {type: string}
+                add: {type: boolean, description: "Keeps the actions that the user has for this resource, and refuses another decision or other addresses. Absent: replaces them"}
       responses:
         "200": {$ref: "#/components/responses/Users"}
   /api/user/disallow:

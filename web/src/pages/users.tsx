@@ -51,7 +51,7 @@ function One(props: { user: User }): JSX.Element {
         <Change
           title={t("Add a permission")}
           call="user/allow"
-          fixed={{ name: user.name }}
+          fixed={{ name: user.name, add: true }}
           fields={[
             { name: "resource", title: `${t("Resource")} (Topic:orders*, Group:*, Cluster:*)`, needed: true },
             { name: "actions", title: `${t("Actions")} (Pub, Sub, Get, List, Create, Update, Delete, All)`, needed: true },

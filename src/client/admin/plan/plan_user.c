@@ -52,6 +52,65 @@ bool plan_permission_read(struct arena *a, struct str text, struct policy_entry 
            (str_ieq(out->decision, STR_LIT("Allow")) || str_ieq(out->decision, STR_LIT("Deny")));
 }
 
+static bool has_item(const struct str *items, size_t n, struct str item)
+{
+    for (size_t i = 0; i < n; i++)
+        if (str_ieq(items[i], item))
+            return true;
+    return false;
+}
+
+static bool has_addresses_of(const struct policy_entry *e, const struct policy_entry *other)
+{
+    for (size_t i = 0; i < other->source_ip_count; i++)
+        if (!has_item(e->source_ips, e->source_ip_count, other->source_ips[i]))
+            return false;
+    return true;
+}
+
+/* Brokers read the type in any case, as in "topic:orders". */
+static bool is_same_resource(struct str x, struct str y)
+{
+    struct str type_x = x, type_y = y;
+    (void)str_split(&x, ':', &type_x);
+    (void)str_split(&y, ':', &type_y);
+    return str_ieq(str_trim(type_x), str_trim(type_y)) && str_eq(str_trim(x), str_trim(y));
+}
+
+static const struct policy_entry *entry_for(const struct acl_info *acl, struct str resource)
+{
+    for (const struct policy *p = acl->policies; p < acl->policies + acl->policy_count; p++)
+        for (size_t i = 0; !str_ieq(p->type, STR_LIT("Default")) && i < p->entry_count; i++)
+            if (is_same_resource(p->entries[i].resource, resource))
+                return &p->entries[i];
+    return NULL;
+}
+
+int plan_permission_add(struct arena *a, const struct acl_info *acl, struct policy_entry *e, struct err *err)
+{
+    const struct policy_entry *old = entry_for(acl, e->resource);
+    if (old == NULL)
+        return 0;
+    if (!str_ieq(old->decision, e->decision) || !has_addresses_of(old, e) || !has_addresses_of(e, old))
+        return err_set(
+            err, EALREADY,
+            "the user has the permission \"%.*s\" for %.*s, and a resource can have only one decision and one "
+            "list of addresses: remove that permission first",
+            STR_ARG(plan_permission_text(a, old)), STR_ARG(old->resource));
+    struct str *all = arena_alloc(a, (old->action_count + e->action_count + 1) * sizeof *all);
+    size_t n = 0;
+    if (all == NULL)
+        return rmq_no_memory(err);
+    for (size_t i = 0; i < old->action_count; i++)
+        all[n++] = old->actions[i];
+    for (size_t i = 0; i < e->action_count; i++)
+        if (!has_item(all, n, e->actions[i]))
+            all[n++] = e->actions[i];
+    e->actions = all;
+    e->action_count = n;
+    return 0;
+}
+
 /* ---- reading ---- */
 
 static int list(struct planner *r, size_t master, struct plan_listing *out, struct err *err)
