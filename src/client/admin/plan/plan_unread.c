@@ -39,6 +39,14 @@ struct str plan_unread_by_groups(const struct plan *p)
     return n ? unread : STR_NULL;
 }
 
+void plan_warn_of_groups(struct plan *p)
+{
+    const struct str unread = plan_unread_by_groups(p);
+    if (unread.len)
+        plan_warn(p, RISK_NONE, "unread messages: %.*s", STR_ARG(unread));
+}
+
+/* Adds what plan_deletion leaves unsaid. */
 static void warn_of_topic(struct plan *p)
 {
     const struct str unread = plan_unread_by_groups(p);
@@ -48,8 +56,8 @@ static void warn_of_topic(struct plan *p)
     if (str_is_null(unread))
         plan_warn(p, RISK_NONE, "unread messages: %s, as no group reads the topic",
                   count_text(p, rc ? -1 : stats.stored));
-    else
-        plan_warn(p, RISK_NONE, "unread messages: %.*s", STR_ARG(unread.len ? unread : STR_LIT("0")));
+    else if (unread.len == 0)
+        plan_warn(p, RISK_NONE, "unread messages: 0");
     if (rc == 0 && stats.updated_ms > clock_wall_ms() - LATELY_MS)
         plan_warn(
             p, RISK_NONE,
