@@ -97,6 +97,7 @@ bool rmq_remark_is(struct str text, enum rmq_remark remark)
         [REMARK_USER_EXISTS] = {"The user is existed"},
         [REMARK_NO_POLICY] = {"The acl is not exist"},
         [REMARK_UNSIGNED] = {"username cannot be null"},
+        [REMARK_NO_USER] = {" is not found.", " is disabled."},
         [REMARK_WRONG_SIGNATURE] = {"check signature failed", "Check signature failed"},
         [REMARK_LACKS_PERMISSION] = {" has no permission to access ", "Need admin permission"},
     };

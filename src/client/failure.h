@@ -49,6 +49,7 @@ enum rmq_remark {
     REMARK_USER_EXISTS,
     REMARK_NO_POLICY,
     REMARK_UNSIGNED,
+    REMARK_NO_USER, /* the signer is unknown or locked */
     REMARK_WRONG_SIGNATURE,
     REMARK_LACKS_PERMISSION, /* the signature was accepted */
 };

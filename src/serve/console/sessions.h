@@ -59,6 +59,9 @@ void login_set_port(struct login *l, uint16_t port);
  * server needs no login, returns true, and the strings of *out are null. */
 bool login_admits(struct login *l, const struct http_request *r, struct arena *a, struct session_user *out,
                   struct http_answer *refused);
+/* The same, but it also asks a broker, and ends the session of a user who was locked, deleted or has a new secret. */
+bool login_holds(struct login *l, const struct http_request *r, struct arena *a, struct session_user *out,
+                 struct http_answer *refused);
 
 /* HTTP handlers for logins. */
 void login_show(struct login *l, const struct http_request *r, struct http_answer *out); /* returns the current user */
