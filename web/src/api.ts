@@ -503,11 +503,36 @@ export function whenSessionEnds(next: typeof login): void {
   login = next;
 }
 
+const SILENT_MS = 10_000;
+let heardAt = Date.now();
+const unanswered = new Set<{ since: number }>();
+let failed = false;
+
+/** The time of the last response, if the server has not responded for a while; otherwise undefined. */
+export function silentSince(): number | undefined {
+  const waits = [...unanswered].some(({ since }) => Date.now() - Math.max(since, heardAt) > SILENT_MS);
+  return failed || waits ? heardAt : undefined;
+}
+
+async function send(call: string, request?: RequestInit): Promise<Response> {
+  const open = { since: Date.now() };
+  if (request === undefined) unanswered.add(open); // a change may take long
+  try {
+    const answer = await fetch(`/api/${call}`, request);
+    heardAt = Date.now();
+    failed = false;
+    return answer;
+  } catch {
+    failed = true;
+    throw new Error(t("The console's server is unreachable"));
+  } finally {
+    unanswered.delete(open);
+  }
+}
+
 /** A request that came after the end of the session is sent again. */
 async function ask<T>(call: string, request?: RequestInit): Promise<T> {
-  const answer = await fetch(`/api/${call}`, request).catch(() => {
-    throw new Error(t("The console's server is unreachable"));
-  });
+  const answer = await send(call, request);
   if (answer.status !== 401 || call === "login") return read<T>(answer);
   await login();
   return ask<T>(call, request);

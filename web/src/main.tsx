@@ -1,7 +1,9 @@
 /** Chooses the page by the address: #/topics?q=orders&page=1 */
 import { render, type JSX } from "preact";
 import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
+import { silentSince } from "./api";
 import { ignoreSecondClick } from "./change";
+import { duration } from "./format";
 import { BrokerPage, Brokers } from "./pages/brokers";
 import { DeadLetters } from "./pages/dead";
 import { DelayedPage } from "./pages/delayed";
@@ -118,6 +120,20 @@ function useArrival(page: string, section: string, subject: string): void {
   }, [page, subject]);
 }
 
+/** Without this, a page would go on showing a healthy cluster while its own machine hangs. */
+function Age(): JSX.Element {
+  const [age, setAge] = useState<number | undefined>();
+  useEffect(() => {
+    const timer = window.setInterval(() => {
+      const since = silentSince();
+      setAge(since === undefined ? undefined : Date.now() - since);
+    }, 1000);
+    return () => window.clearInterval(timer);
+  }, []);
+  if (age === undefined) return <></>;
+  return <p class="alarm"><span role="alert">{t("The console's server does not respond. Age of this page's data")}</span>: {duration(age)}</p>;
+}
+
 function Console(props: { session: Session }): JSX.Element {
   const { name: user } = props.session;
   const [language, setLanguage] = useState(currentLanguage());
@@ -153,6 +169,7 @@ function Console(props: { session: Session }): JSX.Element {
         </nav>
       )}
       <main id="content" tabIndex={-1}>
+        <Age />
         {isWithheld ? <Withheld /> : show({ page, given }, (parameter) => given.get(parameter) ?? "")}
       </main>
     </>

@@ -223,6 +223,7 @@ const chinese: Record<string, string> = {
   "This group has no dead letters": "该消费组没有死信",
   "The group gets these messages again": "以下消息将重新投递给该消费组",
   "Topics can move once there is a second broker": "有第二个 Broker 后才能迁移主题",
+  "The console's server does not respond. Age of this page's data": "控制台所在的服务器无响应。本页数据距今",
   "The console's server is unreachable": "控制台所在的服务器无响应",
   "No messages found": "没有找到消息",
   "Your session has ended": "会话已结束",
