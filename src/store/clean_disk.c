@@ -6,6 +6,7 @@
 #include "base/minmax.h"
 #include "model/disk_limits.h"
 #include "os/clock.h"
+#include "store/read/early.h"
 #include "store/store_int.h"
 
 enum {
@@ -136,6 +137,7 @@ void clean_disk_need_room(struct store *s)
 /* Sums over the stores of a disk, in bytes. */
 struct disk_sums {
     int64_t closed_files, files, logs, copies;
+    int64_t early;      /* early copies, which go before anything else, and so are not another program's files */
     int64_t copying;    /* the files that go as soon as their copies are written */
     int64_t creating;   /* the next files that are not ready yet */
     int64_t coming;     /* the files that will be created within AHEAD_MS */
@@ -151,10 +153,12 @@ static struct disk_sums sums_of(const struct store *of)
     LIST_EACH(m, &d->members, struct disk_member, node) {
         const struct store *s = m->store;
         const struct store_keeper *k = s->cleaner.keeper;
+        const struct store_early *early = s->early;
         int64_t size = clog_segment_size(s->log);
         sums.closed_files += max_i64((int64_t)clog_segments(s->log) - 1, 0) * size;
         sums.coming += (clog_max(s->log) % size + m->growth) / size * size;
         sums.copies += k ? k->bytes : 0;
+        sums.early += early ? early->bytes : 0;
         sums.files += (int64_t)clog_files(s->log) * size;
         sums.creating += clog_files(s->log) == clog_segments(s->log) ? size : 0;
         sums.logs += clog_max(s->log) - clog_min(s->log);
@@ -270,7 +274,7 @@ static int64_t settle_foreign(struct store *s, const struct disk_sums *sums, int
     return foreign;
 }
 
-void clean_disk_measure(struct store *s, const struct clean_rules *rules, struct clean_state *state)
+static void measure_once(struct store *s, const struct clean_rules *rules, struct clean_state *state)
 {
     const struct store_keeper *k = s->cleaner.keeper;
     const struct disk_sums sums = sums_of(s);
@@ -279,8 +283,9 @@ void clean_disk_measure(struct store *s, const struct clean_rules *rules, struct
     int64_t used = measure_log(s, rules->forcibly_percent, state);
     state->no_room = clean_disk_lacks_next_file(s);
     state->coming = sums.coming;
-    state->other_bytes = state->total - state->usable - sums.files - sums.copies;
     state->is_exact = state->log_ratio >= 0 && has_one_disk(s);
+    int64_t early = state->is_exact ? sums.early : 0;
+    state->other_bytes = state->total - state->usable - sums.files - sums.copies - early;
     int64_t usable = state->usable;
     /* Space that is about to be released counts as free. Otherwise the next file would go for nothing. */
     int64_t soon_free = (follow_release(s, &sums, state) ? state->unreleased : 0) + sums.copying;
@@ -289,7 +294,7 @@ void clean_disk_measure(struct store *s, const struct clean_rules *rules, struct
         state->log_ratio = clean_ratio(state->total, usable);
         state->no_room &= !disk_fits_log_file(state->total, usable, state->file_size);
     }
-    state->foreign = settle_foreign(s, &sums, used - sums.files - sums.copies);
+    state->foreign = settle_foreign(s, &sums, used - sums.files - sums.copies - early);
     state->stored = sums.logs + sums.copies;
     state->stores = sums.stores;
     state->replica_is_full = sums.has_replica_room;
@@ -298,6 +303,30 @@ void clean_disk_measure(struct store *s, const struct clean_rules *rules, struct
     int64_t own = clog_max(s->log) - clog_min(s->log) + (k ? k->bytes : 0);
     state->share = shares > 1 ? state->size / shares : 0;
     state->share_ratio = state->share ? (double)own / (double)state->share : 0;
+}
+
+/* Deletes the early copies of all stores on the disk. Returns whether there were any. */
+static bool drop_early_copies(const struct store *s)
+{
+    struct shared_disk *d = s->cleaner.member->disk;
+    bool any = false;
+    pthread_mutex_lock(&d->judging); /* it keeps the members, and `lock` must not be held for so long */
+    LIST_EACH(m, &d->members, struct disk_member, node) {
+        const struct store_early *early = m->store->early;
+        any |= early && early->bytes && early->drop(early->arg);
+    }
+    pthread_mutex_unlock(&d->judging);
+    return any;
+}
+
+void clean_disk_measure(struct store *s, const struct clean_rules *rules, struct clean_state *state)
+{
+    measure_once(s, rules, state);
+    if (sums_of(s).early == 0)
+        return;
+    bool is_filling = clean_disk_lacks_room(rules, state) || clean_soon_needed(rules, state) > 0;
+    if ((is_filling || !store_early_may_stay(s)) && drop_early_copies(s))
+        measure_once(s, rules, state);
 }
 
 int store_room_for_copy(struct store *s, int64_t size)

@@ -33,7 +33,7 @@ void clean_disk_need_room(struct store *s); /* likewise, because a new log file 
 /* Follows the growth of the log. Returns whether the disk has to be measured now. */
 bool clean_disk_is_due(struct store *s);
 bool clean_disk_lacks_next_file(struct store *s); /* for lack of space, and not because the disk is broken */
-/* Sets the members of *state that are about space. */
+/* Sets the members of *state that are about space. If that is getting short, it first deletes all early copies on the disk. */
 void clean_disk_measure(struct store *s, const struct clean_rules *rules, struct clean_state *state);
 /* Counts what the store has, judges the disk, and tells the broker whom to refuse. is_forced: the read messages of small
  * topics may be deleted now. */

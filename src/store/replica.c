@@ -30,6 +30,7 @@
 #include "message/topic_names.h"
 #include "os/clock.h"
 #include "store/deletion_int.h"
+#include "store/read/early.h"
 #include "store/trash.h"
 
 enum {
@@ -495,6 +496,7 @@ int store_begin_at(const struct store_conf *conf, const struct fs *fs, int64_t o
     int fd = store_claim(conf, fs, err), r = -1;
     if (fd < 0)
         return -1;
+    store_early_remove(fs, conf->storePathRootDir);
     if (remove_log(conf, fs, offset, err) == 0 && open_log(&log, conf, fs, err) == 0) {
         r = clog_set_end(log, offset, offset, true, err);
         clog_close(log);
@@ -579,6 +581,7 @@ int store_cut(const struct store_conf *conf, const struct fs *fs, int64_t offset
     int fd = store_claim(conf, fs, err), r = -1;
     if (fd < 0)
         return -1;
+    store_early_remove(fs, conf->storePathRootDir);
     if (open_log(&log, conf, fs, err) == 0) {
         if (!record_begins(log, offset))
             err_set(err, EINVAL, "cannot cut the commit log in %s at offset %" PRId64 ": no message begins there",

@@ -14,6 +14,7 @@
 #include "store/clean_disk.h"
 #include "store/deletion_int.h"
 #include "store/page_cache.h"
+#include "store/read/early.h"
 #include "store/replica.h"
 #include "store/store_int.h"
 
@@ -298,6 +299,7 @@ static int load(struct store *s, struct err *err)
         return err_sys(err, ENOMEM, "cannot open the store");
     if (delay_levels_parse(&s->delays, str_from(s->conf.messageDelayLevel), err) || take_lock(s, err))
         return -1;
+    store_early_remove(s->fs, root);
     if (load_files(s, err) == 0)
         return 0;
     page_cache_note_failed_start(s, err->code);

@@ -6,6 +6,7 @@
 #include "base/minmax.h"
 #include "os/clock.h"
 #include "store/clean_disk.h"
+#include "store/read/early.h"
 #include "store/store_int.h"
 
 enum { RETRY_MS = 1000, INDEX_PAUSE_MS = 20 };
@@ -61,7 +62,10 @@ static int64_t checkpoint(void *arg)
 static int64_t clean(void *arg)
 {
     struct store *s = arg;
+    const struct store_early *early = s->early;
     clean_step(s);
+    if (early && !atomic_load(&s->dead) && early->step(early->arg))
+        return 0;
     return min_i64(s->conf.cleanResourceInterval, RETRY_MS);
 }
 

@@ -13,7 +13,7 @@
 static const struct read_mark ALL_OWED = {0, 0}, NONE_OWED = {0, INT64_MAX};
 
 struct marking {
-    struct tier *t;
+    const struct tier_host *host;
     struct map marks;
     bool no_memory;
 };
@@ -32,7 +32,7 @@ static struct read_mark *mark_in(struct marking *m, const struct cq *q)
 static void add_queue(void *marking, struct cq *q)
 {
     struct marking *m = marking;
-    const struct tier_host *h = &m->t->host;
+    const struct tier_host *h = m->host;
     if (h->is_known(h->arg, cq_topic(q)))
         (void)mark_in(m, q);
 }
@@ -48,19 +48,27 @@ static void add_claim(void *marking, const struct cq *q, int64_t offset, bool ho
         mark->read_below = max_i64(mark->read_below, offset);
 }
 
+enum read_offsets read_marks_find(struct store *s, const struct tier_host *host, struct map *out)
+{
+    struct marking m = {host};
+    store_each_queue(s, add_queue, &m);
+    enum read_offsets offsets = host->each_claim(host->arg, add_claim, &m);
+    *out = m.marks;
+    return m.no_memory ? OFFSETS_UNKNOWN : offsets;
+}
+
 enum read_offsets read_marks_update(struct tier *t)
 {
-    struct marking m = {t};
+    struct map marks;
     int64_t last_deletion = store_last_deletion(t->store);
-    store_each_queue(t->store, add_queue, &m);
-    enum read_offsets offsets = t->host.each_claim(t->host.arg, add_claim, &m);
-    if (m.no_memory || (offsets == OFFSETS_KNOWN && t->retained && !light_update_marks(t, &m.marks)))
+    enum read_offsets offsets = read_marks_find(t->store, &t->host, &marks);
+    if (offsets == OFFSETS_KNOWN && t->retained && !light_update_marks(t, &marks))
         offsets = OFFSETS_UNKNOWN;
     if (offsets != OFFSETS_KNOWN)
-        map_clear(&m.marks, free);
+        map_clear(&marks, free);
     pthread_mutex_lock(&t->read.lock);
     struct map before = t->read.marks;
-    t->read.marks = m.marks;
+    t->read.marks = marks;
     t->read.last_deletion = last_deletion;
     pthread_mutex_unlock(&t->read.lock);
     map_free(&before, free);

@@ -14,6 +14,7 @@
 
 struct part_queue;
 struct tier;
+struct tier_host;
 
 /* The messages between the two offsets are unclaimed: nobody has read them, and no group is owed them. */
 struct read_mark {
@@ -32,6 +33,8 @@ static inline struct str read_mark_key(const struct cq *const *q)
     return str_make(q, sizeof(const struct cq *));
 }
 
+/* Asks the broker for a map of marks, which the caller frees. They count only with OFFSETS_KNOWN. May block. */
+enum read_offsets read_marks_find(struct store *s, const struct tier_host *host, struct map *out);
 enum read_offsets read_marks_update(struct tier *t);               /* asks the broker, and may block */
 struct read_mark read_mark_of(struct tier *t, const struct cq *q); /* q may be NULL */
 /* Lowers a mark in a map of marks, if the queue has one. */

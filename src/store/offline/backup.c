@@ -34,6 +34,7 @@
 #include "store/log/files.h"
 #include "store/log_ids.h"
 #include "store/offline/new_dir.h"
+#include "store/read/early.h"
 #include "store/store_int.h"
 #include "store/trash.h"
 
@@ -381,6 +382,7 @@ static const struct backup_part {
     {"repaired", LEFT_OUT},
     {TRASH_FOLDER, LEFT_OUT},
     {"refill", LEFT_OUT},
+    {EARLY_FOLDER, LEFT_OUT},
     {"controller", LEFT_OUT},
     {"brokerIdentity", LEFT_OUT},
     {"brokerIdentity-cluster", LEFT_OUT},

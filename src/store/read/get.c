@@ -4,6 +4,7 @@
 
 #include "os/mapping.h"
 #include "store/floor.h"
+#include "store/read/early.h"
 #include "store/read/older_int.h"
 #include "store/read/read_int.h"
 
@@ -466,6 +467,8 @@ void store_get_log(struct store *s, struct cq *q, int64_t offset, uint32_t max_c
                                .may_block = may_block};
         r.max_bytes = pull_bytes(max_bytes);
         read_queue(&r, filter, filter_arg);
+        if (__builtin_expect(out->status == GET_COLD, 0))
+            early_get(s, q, max_count, r.max_bytes, filter, filter_arg, out);
         if (rebuilding && out->gap.why != READ_FOUND) {
             out->status = GET_OFFSET_OVERFLOW_ONE;
             out->next_offset = offset;

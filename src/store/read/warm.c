@@ -1,5 +1,6 @@
 /* Reads data into memory that a pull has not found there, on threads that may block. */
 #include "base/minmax.h"
+#include "store/read/early.h"
 #include "store/read/older_int.h"
 #include "store/read/read_int.h"
 
@@ -97,6 +98,10 @@ struct store_span store_warm(struct store *s, struct cq *q, int64_t offset, uint
         return (struct store_span){0};
     if (older_has_now(s, q, offset)) {
         store_note_read(s, q, offset, older_warm(s, q, offset));
+        return (struct store_span){0};
+    }
+    if (early_warm(s, q, offset)) {
+        store_note_read(s, q, offset, READ_FOUND);
         return (struct store_span){0};
     }
     int64_t first = offset >= cq_log_min(q) && offset < cq_max(q) ? cq_locate(q, offset, true) : -1;
