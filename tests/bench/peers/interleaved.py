@@ -1,11 +1,13 @@
 """The backlog of a few topics among many, from the disk. Reads are counted, not timed, so it needs no warm-up and no repeats."""
 
 import random
+import time
 from collections.abc import Iterable
 from dataclasses import dataclass
 
 import cloud
 import host
+import page_cache
 from clients import Client
 from systems import Crocket, Remoting, System
 from works import TOPIC_SHARES, Arguments, Figures, Work
@@ -14,6 +16,8 @@ from works import TOPIC_SHARES, Arguments, Figures, Work
 ONE_BY_ONE = {"autoBatch": "false", "backPressureForAsyncSendNum": 128, "sendMsgTimeout": 30000}
 # Crocket takes the newest 256 MiB of its log to be in memory.
 NEWER = {"topic": "newer", "count": 290, "size": 1_000_000, "compressMsgBodyOverHowmuch": 2_000_000, "backPressureForAsyncSendNum": 4}
+COPYING_SECONDS = 20  # earlyCopyDelaySeconds, and the time for the early copies of this backlog
+PIECE_SECONDS = 5  # Crocket keeps the copies that it has read in its own memory for less than this
 
 
 def topics(size: int, numbers: Iterable[int]) -> list[str]:
@@ -64,9 +68,17 @@ class Backlog:
         return {"rate": cloud.allowed_rate(reads, size), "reads": reads, "bytes": size}
 
     def measure(self, work: Work) -> Figures:
-        """Crocket checks its queues during the first read after a start. The worse of that read and the next counts."""
+        """Crocket checks its queues during the first read after a start. The worse of that read and the next counts.
+
+        A start also deletes the early copies. They are made from memory, which has each message while a backlog grows.
+        """
         if not isinstance(self.system, Crocket):
             return self.read(work)
+        for folder in self.system.message_folders():
+            page_cache.load(folder)
         self.system.restart()
-        first, second = self.read(work), self.read(work)
+        time.sleep(COPYING_SECONDS)
+        first = self.read(work)
+        time.sleep(PIECE_SECONDS)
+        second = self.read(work)
         return {**min(first, second, key=lambda figures: figures["rate"]), "first": first["rate"], "second": second["rate"]}

@@ -9,7 +9,7 @@ from pathlib import Path
 
 import host
 
-SYS_PROCESS_MADVISE, MADV_PAGEOUT = 440, 21  # the same on x86-64 and ARM64; Linux 5.10
+SYS_PIDFD_OPEN, SYS_PROCESS_MADVISE, MADV_PAGEOUT = 434, 440, 21  # the same on x86-64 and ARM64; Linux 5.10
 MOST_BYTES = 1 << 30  # a call takes less than 2 GiB
 
 _libc = ctypes.CDLL(None, use_errno=True)
@@ -49,7 +49,9 @@ def _mappings(process: host.Process, folder: Path) -> Iterable[tuple[int, int]]:
 
 def _page_out(process: host.Process, folder: Path) -> None:
     """posix_fadvise leaves the pages that a process has mapped."""
-    pidfd = os.pidfd_open(process.pid)
+    pidfd = _libc.syscall(SYS_PIDFD_OPEN, process.pid, 0)  # a Python that was built for old kernels has no os.pidfd_open
+    if pidfd == -1:
+        raise OSError(ctypes.get_errno(), f"cannot open process {process.pid}")
     try:
         for mapping in _mappings(process, folder):
             vector = (ctypes.c_size_t * 2)(*mapping)

@@ -179,7 +179,7 @@ class Remoting(System):
 
     def message_folders(self) -> list[Path]:
         """Not the timer wheel, for example, which RocketMQ would read again at once."""
-        return [*self.data.rglob("commitlog"), *self.data.rglob("consumequeue")]
+        return [*self.data.rglob("commitlog"), *self.data.rglob("consumequeue"), *self.data.rglob("earlycopies")]
 
 
 class Crocket(Remoting):
