@@ -24,10 +24,10 @@ struct early_part {
 
 /* A piece of a part in memory, whose records have been compared with their entries. */
 struct early_piece {
-    const struct cq *q; /* NULL: the slot is free */
-    int64_t part;       /* log offset at which its part begins */
+    const struct cq *q;  /* NULL: the slot is free */
+    int64_t part;        /* log offset at which its part begins */
     int64_t first, next; /* queue offsets */
-    uint32_t *at;       /* position of each record in the segment */
+    uint32_t *at;        /* position of each record in the segment */
     struct log_segment *segment;
     int64_t used_ms;
 };
@@ -44,13 +44,13 @@ struct early {
     /* Held while parts are added or removed, and taken first. It guards the members below, and suffices to read `parts`. */
     pthread_mutex_t changing;
     bool is_closed;
-    size_t rows;          /* in all footers */
-    int64_t next;         /* log offset of the next range to copy */
-    int64_t due;          /* the ranges that end here or earlier are old enough */
-    int64_t seen;         /* they become due together: where the log ended when a later one was complete; 0: none is */
-    int64_t seen_ms;      /* monotonic time of that */
-    struct map marks;     /* read_marks_find, while ranges are due */
-    int64_t reviewed_ms;  /* monotonic time at which the marks were last found */
+    size_t rows;         /* in all footers */
+    int64_t next;        /* log offset of the next range to copy */
+    int64_t due;         /* the ranges that end here or earlier are old enough */
+    int64_t seen;        /* they become due together: where the log ended when a later one was complete; 0: none is */
+    int64_t seen_ms;     /* monotonic time of that */
+    struct map marks;    /* read_marks_find, while ranges are due */
+    int64_t reviewed_ms; /* monotonic time at which the marks were last found */
 
     pthread_mutex_t lock;      /* guards the members below; never held during I/O */
     struct early_part **parts; /* in the order of the log */

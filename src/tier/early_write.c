@@ -57,7 +57,8 @@ int64_t early_unread_from(const struct early *e, const struct cq *q)
 static int read_entries(const struct early_writer *w, const struct backlog_part *b, int64_t offset,
                         struct store_entry out[AT_ONCE])
 {
-    int n = offset < b->offsets.end ? cq_read(b->q, offset, out, (int)min_i64(b->offsets.end - offset, AT_ONCE), true) : 0;
+    int n =
+        offset < b->offsets.end ? cq_read(b->q, offset, out, (int)min_i64(b->offsets.end - offset, AT_ONCE), true) : 0;
     for (int i = 0; i < n; i++)
         if (!cq_entry_valid(&out[i]) || out[i].physical_offset < w->range->begin ||
             out[i].physical_offset > w->range->end - out[i].size)
@@ -173,8 +174,9 @@ static bool write_file(const struct early *e, const struct early_part *p, const 
     r = fd < 0 ? fd : fs_write_all(e->fs, fd, object, (size_t)p->size, 0);
     int closed = fd < 0 ? 0 : e->fs->close(e->fs, fd);
     if (r || closed)
-        LOG_LIMITED(LOG_WARN, "tier", "cannot write the early copies %s: %s; their messages are read from the commit log",
-                    path, strerror(r ? -r : -closed));
+        LOG_LIMITED(LOG_WARN, "tier",
+                    "cannot write the early copies %s: %s; their messages are read from the commit log", path,
+                    strerror(r ? -r : -closed));
     return r == 0 && closed == 0;
 }
 

@@ -6,7 +6,7 @@
 #include "store/read/read_int.h"
 
 enum {
-    ENTRIES = 256, /* number of entries read at once */
+    ENTRIES = 256,  /* number of entries read at once */
     FREE_FILES = 3, /* copies leave the room for so many log files free */
 };
 

@@ -75,8 +75,8 @@ static void open_copier(struct copier *c)
     struct err err;
     is_cold = false;
     fixture_open(&c->f, false);
-    c->e = early_open(c->f.s, &c->f.conf, c->f.fs, &(struct tier_host){c, .each_claim = each_claim, .is_known = is_known},
-                      1 << 20);
+    c->e = early_open(c->f.s, &c->f.conf, c->f.fs,
+                      &(struct tier_host){c, .each_claim = each_claim, .is_known = is_known}, 1 << 20);
     assert_non_null(c->e);
     assert_int_equal(store_mark_running(c->f.s, &err), 0);
 }
