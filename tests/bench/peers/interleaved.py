@@ -74,10 +74,12 @@ class Backlog:
         """
         if not isinstance(self.system, Crocket):
             return self.read(work)
-        for folder in self.system.message_folders():
-            page_cache.load(folder)
         self.system.restart()
-        time.sleep(COPYING_SECONDS)
+        copied = time.monotonic() + COPYING_SECONDS
+        while time.monotonic() < copied:  # a virtual machine may reclaim idle pages at any moment, although memory is free
+            for folder in self.system.message_folders():
+                page_cache.load(folder)
+            time.sleep(0.2)
         first = self.read(work)
         time.sleep(PIECE_SECONDS)
         second = self.read(work)
