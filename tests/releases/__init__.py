@@ -1,6 +1,5 @@
 """Compares this tree with the newest release. README.md says how."""
 
-import shutil
 from pathlib import Path
 from typing import NamedTuple
 
@@ -12,12 +11,6 @@ class Build(NamedTuple):
     @property
     def crocket(self) -> str:
         return str(self.folder / "crocket")
-
-    def install_package(self, folder: Path) -> None:
-        """Puts the package for Python into the folder, with the header and the library as its wheel has them."""
-        shutil.copytree(self.sources / "python/crocket", folder / "crocket")
-        shutil.copy(self.sources / "include/crocket/crocket.h", folder / "crocket")
-        shutil.copy(self.folder / "libcrocket.so", folder / "crocket")
 
 
 class Check(NamedTuple):

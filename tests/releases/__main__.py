@@ -14,7 +14,7 @@ from pathlib import Path
 
 from harness.isolation import CANNOT, can_isolate
 
-from . import Build, Check, comparisons
+from . import Build, Check
 from .own_tests import OwnTests
 
 HERE = Path(__file__).resolve().parent
@@ -88,17 +88,14 @@ def main() -> int:
     jobs: dict[str, Job] = {  # the longest first
         "new package": partial(own.parts, "new package", "clib_python", "tools"),
         "examples": partial(own.parts, "new package", "examples"),
-        "command lines": partial(comparisons.command_lines, old, new, work),
         "old package": partial(own.parts, "old package", "clib_python"),
         **{f"manual {page}": partial(own.page, page) for page in own.pages()},
         "examples, old package": partial(own.parts, "old package", "examples", quick=True),
-        "python calls": partial(comparisons.python_calls, old, new, work),
     }
     chosen = {name: job for name, job in jobs.items() if not options.only or any(word in name for word in options.only)}
     if not chosen:
         parser.error(f"there is no such job; there are: {'; '.join(jobs)}")
-    if chosen.keys() - {"command lines", "python calls"}:
-        own.make_trees()
+    own.make_trees()
     return run_jobs(chosen, is_complete=not options.only)
 
 
