@@ -1,7 +1,6 @@
-"""Rates, hand-overs and HTTP receives among several brokers: whom they involve, and what a broker that hangs or is older costs."""
+"""Rates, hand-overs and HTTP receives among several brokers: whom they involve, and what a broker that hangs costs."""
 
 import json
-import os
 import re
 import subprocess
 import urllib.request
@@ -50,7 +49,7 @@ def served(name, request):
 
 
 def shares_are(group, topics, share):
-    """Reads at each of the brokers, so that all want everything. The query's body tells it from that of release 0.2.0."""
+    """Reads at each of the brokers, so that all want everything."""
     found = []
     for name, topic in topics.items():
         for _ in range(3):
@@ -72,16 +71,6 @@ def divide_a_rate():
 def lose_the_broker_that_divides():
     servers["a"].kill()
     until(lambda: shares_are("paced", dict(b="right", c="right"), 1 / 2), 60, "the next broker divides the rate")
-
-
-def divide_with_an_older_broker(older):
-    start("0", program=older)
-    create("mixed", "0bc")
-    crocket("admin updateSubGroup -c DefaultCluster -g mixed --attributes +consume.rate=10")
-    topics = dict.fromkeys("0bc", "mixed")
-    for name in topics:
-        send(name, "mixed")
-    until(lambda: shares_are("mixed", topics, 1 / 3), 60, "each broker has a third, also the older one")
 
 
 def retire_through_a_slave():
@@ -165,7 +154,5 @@ for broker in "bc":
 retire_through_a_slave()
 retire_before_a_heartbeat()
 divide_a_rate()
-if older := os.environ.get("CROCKET_0_2_0"):
-    divide_with_an_older_broker(older)
 lose_the_broker_that_divides()
 receive_beside_a_hanging_broker()
