@@ -41,7 +41,7 @@ bool handover_read(struct arena *a, const struct json *json, struct handover_sta
                                    .obstacle = json_str(json, "obstacle"),
                                    .awaits_pulls = json_bool(json, "awaitsPulls", false)};
     const struct json *all = json_get(json, "all");
-    out->all = (struct handover_survey){all != NULL, json_bool(all, "agree", false), json_bool(all, "sameList", false),
+    out->all = (struct handover_survey){json_bool(all, "agree", false), json_bool(all, "sameList", false),
                                         json_str(all, "obstacle")};
     for (enum handover_phase p = 0; p < HANDOVER_PHASES; p++)
         if (str_eqz(json_str(json, "phase"), phases[p]))

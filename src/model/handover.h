@@ -26,7 +26,6 @@ struct handover_member {
 
 /* What a broker has last found when it asked all others. Those rely on it instead of asking each other. */
 struct handover_survey {
-    bool is_given;       /* release 0.2.0 has none */
     bool agree;          /* all want the same next list as this broker */
     bool same_list;      /* all show the same list as this broker */
     struct str obstacle; /* also that of another broker */
