@@ -56,7 +56,6 @@ struct delivery_facts delivery_read(const struct json *json)
         .has_no_index = json_bool(json, "noIndex", false),
         .held_by = hold_named(json_str(json, "heldBy")),
         .has_lost_retries = json_bool(json, "lostRetries", false),
-        .has_searched = json_get(json, "inTotal") != NULL,
         .discarded = json_bool(json, "inTotal", false) ? DISCARD_MAY_BE_IT : DISCARD_IS_OTHER,
     };
     if (discard_record_read(json_get(json, "discard"), &d.discard))

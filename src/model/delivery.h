@@ -38,9 +38,7 @@ struct delivery_facts {
     bool has_no_index;        /* retries and dead letters cannot be found */
     enum hold_reason held_by; /* the rule that has just held the group back */
     bool has_lost_retries; /* retries or dead letters of the group are gone, and one of them may be of this message */
-    /* What the discard journal says. Brokers of release 0.2.0 leave it to the caller to search it. */
-    bool has_searched;
-    enum discard_match discarded;
+    enum discard_match discarded;  /* what the discard journal says */
     struct discard_record discard; /* for DISCARD_IS_IT */
 };
 

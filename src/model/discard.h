@@ -53,8 +53,7 @@ enum discard_scope {
     DISCARD_OF_RANGE,
     DISCARD_OF_TOPIC,  /* total of a reason, kind, topic and group; without a group it may be of any */
     DISCARD_OF_BROKER, /* total of a reason */
-    /* All ranges that one order of an operator has taken from a topic. It names its group if it has only one. Release
-     * 0.2.0 reads it as a total of the topic. */
+    /* All ranges that one order of an operator has taken from a topic. It names its group if it has only one. */
     DISCARD_OF_ORDER,
     DISCARD_SCOPES
 };

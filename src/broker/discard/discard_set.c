@@ -550,21 +550,6 @@ bool discard_set_merge_folded(struct discard_set *s, const struct json *journal,
     return discard_folds_read(journal, follow, &(struct fold_follower){s, now_ms});
 }
 
-/* Returns whether a total is an order of this set, as a replica of release 0.2.0 gives it back. */
-static bool is_copy_of_order(const struct discard_set *s, const struct discard_record *total)
-{
-    struct discard_record key = *total;
-    key.scope = DISCARD_OF_ORDER;
-    for (size_t at = find(s, &key, 0); at < s->count; at++) {
-        key.order = record_at(s, at)->order;
-        if (compare(record_at(s, at), &key) != 0)
-            break;
-        if (total->version == key.order || total->version == record_at(s, at)->version)
-            return true;
-    }
-    return false;
-}
-
 static bool merge_order(struct discard_set *s, const struct discard_record *r)
 {
     struct discard_record total = *r;
@@ -618,5 +603,5 @@ bool discard_set_merge(struct discard_set *s, const struct discard_record *r)
     s->version = max_i64(s->version, r->version);
     if (r->scope == DISCARD_OF_RANGE)
         return apply(s, r, MERGED);
-    return r->scope == DISCARD_OF_ORDER ? merge_order(s, r) : is_copy_of_order(s, r) || merge_total(s, r);
+    return r->scope == DISCARD_OF_ORDER ? merge_order(s, r) : merge_total(s, r);
 }

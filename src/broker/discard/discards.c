@@ -99,16 +99,6 @@ int discards_save(struct discards *j, struct err *err)
     return r;
 }
 
-/* Release 0.2.0 reads only the file. If this fails, the changes stay where they are. */
-static void save_as_one_file(struct discards *j)
-{
-    struct err err;
-    pthread_mutex_lock(&j->saving);
-    if (j->file.lines && save_whole(j, &err))
-        LOG(LOG_WARN, "discard", "%s", err.text);
-    pthread_mutex_unlock(&j->saving);
-}
-
 /* ---- confirming ---- */
 
 /* Returns whether a record counts only when replicas have it. Not on a slave, and not while the store refuses messages: on
@@ -343,7 +333,6 @@ void discards_stop(struct discards *j)
     /* Without a start the load may have failed, and a save would overwrite what was not loaded. */
     if (j->replication.changed && discards_save(j, &err))
         LOG(LOG_ERROR, "discard", "%s", err.text);
-    save_as_one_file(j);
 }
 
 void discards_free(struct discards *j)

@@ -15,24 +15,6 @@ static bool has_log_offset(const struct discard *d, int64_t offset)
     return offset >= d->log_offset && offset - d->log_offset < d->log_size;
 }
 
-void rmq_discard_for(struct rmq_client *c, const struct rmq_found *f, struct str group, struct delivery_facts *d)
-{
-    if (d->has_searched)
-        return;
-    const struct rmq_discards all = records_for(c, f);
-    const struct msg *m = &f->v.m;
-    bool has_not_expired = d->was_read && !d->is_gone && d->hidden.len == 0;
-    const struct discard_subject subject = {m->topic,        group,         m->queue_id,
-                                            m->queue_offset, m->store_time, has_not_expired};
-    for (size_t i = 0; i < all.count; i++) {
-        enum discard_match match = discard_match(&all.items[i], &subject);
-        if (match > d->discarded) {
-            d->discarded = match;
-            d->discard = all.items[i];
-        }
-    }
-}
-
 const struct discard_record *rmq_discard_of_waiting(struct rmq_client *c, const struct rmq_found *f)
 {
     const struct rmq_discards all = records_for(c, f);

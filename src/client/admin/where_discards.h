@@ -6,9 +6,6 @@
 #include "client/message/query.h"
 #include "model/delivery.h"
 
-/* Searches the journal for a message that a group has passed in its queue, unless the broker has done so. Sets
- * d->discarded and d->discard. */
-void rmq_discard_for(struct rmq_client *c, const struct rmq_found *f, struct str group, struct delivery_facts *d);
 /* Returns the record of a message that waited for its time or its transaction, and was not delivered; NULL: none. */
 const struct discard_record *rmq_discard_of_waiting(struct rmq_client *c, const struct rmq_found *f);
 /* Looks for the record of a message that cannot be read, by its id or offset id. *findings: number of open findings that

@@ -254,7 +254,7 @@ static void a_part_of_an_order_is_taken_back_on_all_replicas(void **state)
     discard_set_free(&replica);
 }
 
-static void an_order_that_an_older_replica_has_as_a_total_counts_once(void **state)
+static void an_order_replaces_the_total_that_is_stored_for_it(void **state)
 {
     struct discard_set master = {0}, upgraded = {0};
     const struct discard_record order = skip_of_two_queues();
@@ -264,8 +264,8 @@ static void an_order_that_an_older_replica_has_as_a_total_counts_once(void **sta
     total.order = 0;
     total.ranges = STR_NULL;
     assert_true(discard_set_merge(&upgraded, &total));
-    merge(&master, &upgraded);
     merge(&upgraded, &master);
+    merge(&master, &upgraded);
     assert_int_equal(messages(&master, DISCARD_SKIPPED, DISCARD_OPEN), 10);
     assert_int_equal(upgraded.count, 1);
     assert_int_equal(upgraded.entries[0]->record.scope, DISCARD_OF_ORDER);
@@ -284,7 +284,7 @@ int main(void)
         cmocka_unit_test(a_record_that_a_cursor_waits_for_is_not_folded),
         cmocka_unit_test(a_flood_displaces_only_its_own_records),
         cmocka_unit_test(a_part_of_an_order_is_taken_back_on_all_replicas),
-        cmocka_unit_test(an_order_that_an_older_replica_has_as_a_total_counts_once),
+        cmocka_unit_test(an_order_replaces_the_total_that_is_stored_for_it),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

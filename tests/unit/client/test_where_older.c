@@ -1,4 +1,4 @@
-/* "Where is my message?" at brokers that only have offsets: Java's, and Crocket's before 0.2.0. */
+/* "Where is my message?" at brokers that only have offsets, as Java's do. */
 #include "client/admin/where.h"
 #include "unit/canned_server.h"
 
@@ -26,9 +26,6 @@ static const struct {
     {PROGRESS(2, 9), "offset=2", ENTRY, PLACE_QUEUE, STATE_IN_WORK},
     {PROGRESS(9, 9), "offset=9", ENTRY, PLACE_QUEUE, STATE_CONSUMED, true},
     {PROGRESS(7, 9), "offset=7", ENTRY, PLACE_QUEUE, STATE_CONSUMED, true},
-    /* Some of the popped messages below offset 9 are in flight. */
-    {PROGRESS(8, 9), "offset=9", ENTRY, PLACE_QUEUE, STATE_UNKNOWN, true},
-    {PROGRESS(4, 9), "offset=9", ENTRY, PLACE_QUEUE, STATE_UNKNOWN, true},
     /* The topic was deleted and created again. */
     {PROGRESS(9, 9), "offset=9", "{'queueData':[{'physicOffset':900}]}", PLACE_REMOVED},
     {PROGRESS(2, 2), "offset=2", NULL, PLACE_REMOVED},
