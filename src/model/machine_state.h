@@ -7,7 +7,7 @@
 enum { CONTROLLER_ABOVE = 2 }; /* port of a machine's controller minus that of its name server */
 
 enum machine_phase {
-    MACHINE_UNTOLD,   /* the controller is of an older release, or does not run with --peers */
+    MACHINE_UNTOLD,   /* the controller does not run with --peers */
     MACHINE_WAITS,    /* it has no number yet, and runs no controller */
     MACHINE_JOINS,    /* it has a number, but no controller's log yet */
     MACHINE_MEMBER,   /* it has the log, and keeps its number */

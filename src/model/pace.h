@@ -16,9 +16,9 @@ enum pace_part {
     PACE_PARTS
 };
 
-enum { PACE_UNKNOWN = -1 }; /* latency from brokers that do not measure: Java's and older releases */
+enum { PACE_UNKNOWN = -1 }; /* latency from brokers that do not measure, as Java's */
 
-/* What a slow broker takes long for, in the texts of the controllers. Those of 0.3.0 name the cause only in this way. */
+/* What a slow broker takes long for, in the texts of the controllers. */
 #define PACE_FLUSH_TEXT  "to flush"
 #define PACE_COPY_TEXT   "to copy messages to its quickest replica"
 #define PACE_ANSWER_TEXT "to get an answer from the controllers"

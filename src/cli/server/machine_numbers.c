@@ -119,20 +119,6 @@ static bool can_found(const struct machines *m, const struct cluster_responses *
     return agree > m->count / 2;
 }
 
-/* Older releases do not tell their cluster id, and send nothing to machines that their list lacks. Those could then elect a
- * leader among themselves, and found a second cluster. */
-static bool older_lacks_most(const struct machines *m, const struct cluster_responses *c)
-{
-    for (size_t i = 0; i < m->count; i++) {
-        size_t unknown = 0;
-        for (size_t k = 0; c->of[i] && c->of[i]->phase == MACHINE_UNTOLD && k < m->count; k++)
-            unknown += machines_find(&c->of[i]->table, &m->list[k]) == NULL;
-        if (unknown > m->count / 2)
-            return true;
-    }
-    return false;
-}
-
 enum numbering machines_assign(struct machines *m, const struct machine_evidence *e, int64_t *cluster_id)
 {
     static const struct machines none;
@@ -146,8 +132,6 @@ enum numbering machines_assign(struct machines *m, const struct machine_evidence
     *cluster_id = c.id;
     if (e->number != NO_NUMBER)
         return keeps ? NUMBER_KEPT : NUMBER_TAKEN;
-    if (older_lacks_most(m, &c))
-        return NUMBER_WAITS_FOR_OTHERS;
     if (c.decides || c.with_log > m->count / 2)
         return NUMBER_GIVEN;
     if (c.with_log && c.id && c.count == m->count - 1) /* no machine of the list can know more */

@@ -52,13 +52,7 @@ static const char *leader_of(struct rmq_client *c, const char *address, struct e
 static enum pace_part read_slow_part(const struct json *replica)
 {
     int64_t part = json_i64(replica, "slowPart", -1);
-    struct str text = json_str(replica, "slow");
-    if (part >= 0 && part < PACE_PARTS)
-        return (enum pace_part)part;
-    /* The controllers of 0.3.0 send only the text. */
-    if (text.len && str_find(text, STR_LIT(PACE_COPY_TEXT)) >= 0)
-        return PACE_COPY;
-    return text.len && str_find(text, STR_LIT(PACE_FLUSH_TEXT)) >= 0 ? PACE_FLUSH : PACE_ANSWER;
+    return part >= 0 && part < PACE_PARTS ? (enum pace_part)part : PACE_ANSWER;
 }
 
 static void add_copies(struct rmq_copies *to, const struct json *list, bool in_sync)

@@ -99,15 +99,6 @@ static void empty_disks_found_no_cluster_while_the_survivor_restarts(void **stat
     assert_int_equal(machines_assign(&m, &evidence, &id), NUMBER_WAITS_FOR_MAJORITY);
 }
 
-static void empty_disks_wait_until_an_older_release_has_their_list(void **state)
-{
-    responds(0, MACHINE_UNTOLD, 2, "a0 b1 c2")->has_leader = true;
-    responds(1, MACHINE_WAITS, 1, "");
-    check("c2 d0 e1", 2, NUMBER_WAITS_FOR_OTHERS);
-    responds(0, MACHINE_UNTOLD, 2, "d0 e1 c2")->has_leader = true;
-    check("c2 d0 e1", 2, NUMBER_GIVEN);
-}
-
 static void only_a_working_majority_takes_a_number_away(void **state)
 {
     evidence.number = 2;
@@ -130,7 +121,6 @@ int main(void)
         cmocka_unit_test_setup(an_added_machine_takes_a_free_number, setup),
         cmocka_unit_test_setup(empty_disks_follow_a_minority_only_if_nobody_is_missing, setup),
         cmocka_unit_test_setup(empty_disks_found_no_cluster_while_the_survivor_restarts, setup),
-        cmocka_unit_test_setup(empty_disks_wait_until_an_older_release_has_their_list, setup),
         cmocka_unit_test_setup(only_a_working_majority_takes_a_number_away, setup),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

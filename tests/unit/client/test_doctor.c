@@ -1,5 +1,6 @@
 /* What the doctor says of brokers that name servers have no more, and of groups, with canned servers. */
 #include "client/admin/doctor/doctor.h"
+#include "model/pace.h"
 #include "os/clock.h"
 #include "unit/canned_server.h"
 #include "unit/patience.h"
@@ -169,15 +170,19 @@ static void a_slow_broker_is_told_with_the_part_to_look_at(void **state)
 {
     static const struct {
         const char *slow, *look_at;
-    } cases[] = {{"it takes 210 ms to flush, usual is 2 ms", "Check its disk"},
-                 {"it takes 210 ms to copy messages to its quickest replica, usual is 2 ms", "its replication port"},
-                 {"it takes 210 ms to get an answer from the controllers, usual is 2 ms", "Check its network card"}};
+        int part;
+    } cases[] = {
+        {"it takes 210 ms to flush, usual is 2 ms", "Check its disk", PACE_FLUSH},
+        {"it takes 210 ms to copy messages to its quickest replica, usual is 2 ms", "its replication port", PACE_COPY},
+        {"it takes 210 ms to get an answer from the controllers, usual is 2 ms", "Check its network card",
+         PACE_ANSWER}};
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         char body[400];
-        snprintf(body, sizeof body,
-                 "{'replicasInfoTable':{'alive':{'masterBrokerId':1,'inSyncReplicas':[{'brokerName':'alive',"
-                 "'brokerId':1,'brokerAddress':'HERE','alive':true,'slow':'%s'}],'notInSyncReplicas':[]}}}",
-                 cases[i].slow);
+        snprintf(
+            body, sizeof body,
+            "{'replicasInfoTable':{'alive':{'masterBrokerId':1,'inSyncReplicas':[{'brokerName':'alive',"
+            "'brokerId':1,'brokerAddress':'HERE','alive':true,'slow':'%s','slowPart':%d}],'notInSyncReplicas':[]}}}",
+            cases[i].slow, cases[i].part);
         const struct canned_answer answers[] = {
             ALIVE,
             {REQ_GET_BROKER_CONFIG, .body = "enableControllerMode=true\ncontrollerAddr=HERE\n"},

@@ -93,7 +93,7 @@ NOT_TRIED = {
     "copies-slow": "told instead of a slow network card, if copies notice it first",
     "controllers-refuse": "a copy of a machine's data beside the machine (`tests/server/program/copied_broker.py`)",
     "machine-foreign": "takes a lost machine that returns after a recovery (`tests/server/program/lost_majority.py`)",
-    "machine-twin": "takes a number that release 0.3.0 has guessed (`tests/server/program/numbers_upgrade.py`)",
+    "machine-twin": "takes two disks with one machine's number (`tests/unit/cli/test_machine_numbers.c`)",
     "controllers-unchecked": "takes a doctor outside a NAT (`tests/server/program/internal_address.py`)",
     "controller-removed": "a configuration that is left behind when a machine is removed",
     "clock-jumped": "takes a clock that jumps by more than a day (`tests/unit/service/test_trash.c`)",
