@@ -39,8 +39,8 @@ struct settings {
     struct settings_machine machine;
     pthread_mutex_t lock;
     struct map shared[SHARED];
-    struct map local; /* name -> struct map */
-    struct map *peers;
+    struct map local;  /* name -> struct map */
+    struct map *peers; /* any entry means that this machine has met another one */
     struct settings_target *targets;
     int64_t clock_us;  /* what the clock of versions is ahead of the monotonic one */
     int64_t new_until; /* a machine without any saved keys: the version at its start; otherwise 0 */
@@ -475,22 +475,13 @@ int settings_merge(struct settings *s, const struct json *theirs, int64_t *known
     return good ? 0 : no_memory(err);
 }
 
-void settings_note_peer(struct settings *s, struct str address, bool fetches)
+void settings_end_newness(struct settings *s)
 {
-    struct str value = fetches ? STR_LIT("fetches") : STR_NULL;
     pthread_mutex_lock(&s->lock);
-    if (!setting_has_value(map_get(s->peers, address), value) &&
-        put_local(s, s->peers, address, (struct setting){value, next_version(s)}))
+    if (s->peers->count == 0 &&
+        put_local(s, s->peers, STR_LIT("met"), (struct setting){STR_LIT("true"), next_version(s)}))
         save(s, &(struct err){0});
     pthread_mutex_unlock(&s->lock);
-}
-
-bool settings_peer_fetches(struct settings *s, struct str address)
-{
-    pthread_mutex_lock(&s->lock);
-    bool fetches = str_eqz(address, s->machine.self) || !setting_has_value(map_get(s->peers, address), STR_NULL);
-    pthread_mutex_unlock(&s->lock);
-    return fetches;
 }
 
 void settings_retry(struct settings *s)

@@ -65,9 +65,8 @@ int64_t settings_sequence(struct settings *s); /* number of the last change */
 void settings_write(struct settings *s, int64_t known, struct jw *w);
 /* Merges what another machine has written, and sets *known for the next request. */
 int settings_merge(struct settings *s, const struct json *theirs, int64_t *known, struct err *err);
-/* Whether a machine ran a release that fetches settings when it was last seen. */
-void settings_note_peer(struct settings *s, struct str address, bool fetches);
-bool settings_peer_fetches(struct settings *s, struct str address);
+/* Saves that another machine has supplied its settings, so that this one does not count as new at its next start. */
+void settings_end_newness(struct settings *s);
 void settings_retry(struct settings *s);                 /* call periodically */
 int settings_check(struct settings *s, struct err *err); /* fails if a target could not take a setting */
 

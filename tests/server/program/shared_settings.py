@@ -1,7 +1,7 @@
 """Three machines with --peers and users."""
 # Machines of --peers that were down, cut off or replaced get the settings that commands have made, and none of another cluster.
 # test shared_settings, patient: converge
-# Settings from before an upgrade from the release in CROCKET_0_2_0, and from during a downgrade, reach a replaced machine.
+# Settings from before an upgrade from the previous release, and from during a downgrade, reach a replaced machine.
 # test shared_settings_upgrade, patient: upgrade
 
 import json
@@ -183,6 +183,6 @@ Path("broker.conf").write_text(CONFIGURATION)
 make_bridge()
 hosts = [Host(i + 1) for i in ALL]
 if sys.argv[1] == "upgrade":
-    upgrade(release("CROCKET_0_2_0"))
+    upgrade(release("CROCKET_OLDER"))
 else:
     converge()
