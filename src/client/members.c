@@ -4,18 +4,12 @@
 
 #include <stdlib.h>
 
-static int ask_gone(struct rmq_client *c, const char *address, struct str body, struct gone_brokers *out,
-                    struct err *err)
+int rmq_gone_brokers(struct rmq_client *c, const char *address, struct gone_brokers *out, struct err *err)
 {
-    const struct json *json = rmq_ask_json(c, address, REQUEST_BODY(REQ_GET_GONE_BROKERS, body), err);
+    const struct json *json = rmq_ask_json(c, address, REQUEST_BODY(REQ_GET_GONE_BROKERS, STR_NULL), err);
     if (json == NULL)
         return -1;
     return gone_brokers_read(&c->arena, json, out) ? 0 : rmq_unreadable(err, address, "list of brokers that are gone");
-}
-
-int rmq_gone_brokers(struct rmq_client *c, const char *address, struct gone_brokers *out, struct err *err)
-{
-    return ask_gone(c, address, STR_NULL, out, err);
 }
 
 const char *rmq_presence_text(enum rmq_presence presence)
@@ -131,9 +125,7 @@ int rmq_members(struct rmq_client *c, const char *cluster, struct rmq_members *o
 {
     struct cluster_info info;
     struct gone_brokers gone = {0};
-    /* Older name servers list stopped brokers only for a request with topics. */
-    const struct str no_topics = STR_LIT("{\"topicList\":[]}");
-    if (rmq_cluster(c, &info, err) || (ask_gone(c, NULL, no_topics, &gone, err) && rmq_is_unanswered(err)))
+    if (rmq_cluster(c, &info, err) || (rmq_gone_brokers(c, NULL, &gone, err) && rmq_is_unanswered(err)))
         return -1;
     size_t most = info.broker_count + gone.count + gone.restarting_count + gone.stopped_count + gone.expected_count +
                   gone.running_count;

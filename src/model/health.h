@@ -12,7 +12,7 @@
 
 /* From better to worse; a broker reports the worst that applies. Only the names are sent. */
 enum health {
-    HEALTH_UNKNOWN, /* Java's brokers and older releases do not say */
+    HEALTH_UNKNOWN, /* Java's brokers do not say */
     HEALTH_OK,
     HEALTH_CATCHING_UP, /* it opens its store or rebuilds queues, or is a replica that is not in sync */
     HEALTH_CUT_OFF,     /* it reaches no majority of the controllers */

@@ -25,8 +25,6 @@ void machine_health_add(struct health_report *machine, const struct health_repor
 /* This order has no cycles: a machine that has served yields only to a healthy one, which is always ready. */
 static bool is_healthier(const struct machine_health *other, const struct machine_health *own)
 {
-    if (other->report.verdict == HEALTH_UNKNOWN) /* during an upgrade, which has to wait for this machine */
-        return true;
     if (!health_can_write(own->report.verdict))
         return health_can_replace(&other->report, &own->report);
     /* Replicas also catch up for a moment after each failover. That must not make a restarted machine ready. */

@@ -25,7 +25,7 @@ enum peer_contact {
 /* What a machine knows of another one. */
 struct peer_health {
     enum peer_contact contact;
-    struct machine_health machine; /* if it responds; HEALTH_UNKNOWN: an older release */
+    struct machine_health machine; /* if it responds */
 };
 
 enum readiness {

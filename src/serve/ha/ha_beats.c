@@ -83,8 +83,6 @@ static int64_t beat(void *arg)
     bool heard = rmq_controller_heartbeat(&b->peer->client, b->address, &c->self, &h, &told, &err) == 0;
     if (told.master_epoch > 0)
         master_lease_confirm(&c->broker->lease, told.master_epoch, began / 1000000);
-    else if (told.master_epoch < 0 && !str_is_null(told.slow)) /* an older controller leads */
-        c->broker->lease.applies = false;
     int64_t rest =
         answer_time_record(&b->times, heard, h.load, began, clock_mono_ns(), c->conf->brokerHeartbeatInterval);
     bool called_slow = member_is_listed(told.slow, c->self.id);

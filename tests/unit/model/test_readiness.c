@@ -7,7 +7,7 @@
 
 #include <cmocka.h>
 
-enum state { WELL, FILLING, SLOWING, STARTS, BEHIND, CUT_OFF, FULL, HANGS, STATES, OLDER, SILENT, DOWN, UNTRIED };
+enum state { WELL, FILLING, SLOWING, STARTS, BEHIND, CUT_OFF, FULL, HANGS, STATES, SILENT, DOWN, UNTRIED };
 
 static const struct peer_health states[] = {
     [WELL] = {CONTACT_RESPONDS, {{HEALTH_OK}, true}},
@@ -18,7 +18,6 @@ static const struct peer_health states[] = {
     [CUT_OFF] = {CONTACT_RESPONDS, {{HEALTH_CUT_OFF}, true}},
     [FULL] = {CONTACT_RESPONDS, {{HEALTH_DISK_FULL, .disk_is_nearly_full = true}, true}},
     [HANGS] = {CONTACT_RESPONDS, {{HEALTH_DISK_HANGS, .disk_wait_ms = 6000}, true}},
-    [OLDER] = {CONTACT_RESPONDS, {{HEALTH_UNKNOWN}}},
     [SILENT] = {CONTACT_SILENT},
     [DOWN] = {CONTACT_DOWN},
     [UNTRIED] = {CONTACT_UNTRIED},
@@ -39,7 +38,6 @@ static void a_machine_yields_to_a_healthy_one(void **state)
 {
     for (enum state own = STARTS; own < STATES; own++) {
         assert_int_equal(among(own, DOWN, WELL), READINESS_OTHER_IS_HEALTHIER);
-        assert_int_equal(among(own, OLDER, OLDER), READINESS_OTHER_IS_HEALTHIER);
         assert_true(is_ready(WELL, own, UNTRIED));
     }
 }
