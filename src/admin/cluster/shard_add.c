@@ -42,15 +42,13 @@ static int find_peers(struct shard_addition *n, struct err *err)
         return err_set(err, EINVAL, "%s belongs to shard %.*s: name the cluster's first machines with -n", c->namesrv,
                        STR_ARG(any.shard));
     if (any.peers.len == 0)
-        return err_set(err, EINVAL, "%s runs without --peers, or a release without shards: upgrade the cluster first",
-                       c->namesrv);
+        return err_set(err, EINVAL, "%s runs without --peers, so its cluster cannot have shards", c->namesrv);
     n->peers = any.peers;
     c->namesrv = shard_text(&n->shard, any.peers); /* the user may have named only one */
     return 0;
 }
 
-/* An older name server would give clients routes without the shard. */
-static int check_versions(struct shard_addition *n, struct err *err)
+static int check_all_run(struct shard_addition *n, struct err *err)
 {
     struct rmq_client *c = &n->shard.a->client;
     struct rmq_machine one;
@@ -58,8 +56,6 @@ static int check_versions(struct shard_addition *n, struct err *err)
     for (struct str rest = n->peers, address; str_item(&rest, ';', &address);) {
         if (rmq_machine(c, shard_text(&n->shard, address), &one, &why))
             return err_set(err, why.code, "all first machines have to run while a shard is added: %s", why.text);
-        if (one.peers.len == 0)
-            return err_set(err, EINVAL, "%.*s runs a release without shards: upgrade it first", STR_ARG(address));
     }
     return 0;
 }
@@ -123,7 +119,7 @@ static int find_new(struct shard_change *s, struct err *err)
     if (rmq_machine(&s->a->client, address, &machine, err))
         return -1;
     if (str_is_null(machine.peers))
-        return err_set(err, EAGAIN, "%s waits for its peers, runs without --peers, or has an older release", address);
+        return err_set(err, EAGAIN, "%s waits for its peers, or runs without --peers", address);
     if (machine.shard.len == 0)
         return err_set(err, EINVAL, "%s runs without --shard and --join", address);
     for (struct str rest = machine.peers, one; str_item(&rest, ';', &one);)
@@ -208,7 +204,7 @@ static int check_fits(struct shard_addition *n, const char *model, struct err *e
 {
     struct shard_change *s = &n->shard;
     struct rmq_brokers masters;
-    if (check_versions(n, err) || rmq_masters(&s->a->client, NULL, &masters, err) ||
+    if (check_all_run(n, err) || rmq_masters(&s->a->client, NULL, &masters, err) ||
         check_no_mirror(&s->a->client, &masters, err) || shard_await(s, replicas_respond, err) ||
         check_identity(n, err) || shard_await(s, is_whole, err))
         return -1;

@@ -10,7 +10,7 @@ static bool is_older(struct rmq_client *c, struct str has, const char *version)
     return text == NULL || strverscmp(text, version) < 0;
 }
 
-/* Its status has the version too, but not every user may read that. Brokers before 0.4.0 lack this request. A server that is
+/* Its status has the version too, but not every user may read that. Java's brokers lack this request. A server that is
  * down counts like the others, or a failover would change what a command creates. */
 bool rmq_broker_is_older(struct rmq_client *c, const char *address, const char *version)
 {

@@ -4,6 +4,8 @@
 
 #include "client/client.h"
 
+#define ANY_CROCKET "" /* as the version below: only Apache RocketMQ is older */
+
 /* Return the address of a server that is Apache RocketMQ's, or older than this version of Crocket, or does not tell;
  * NULL: there is none. */
 const char *rmq_older_broker(struct rmq_client *c, const char *cluster, const char *version);

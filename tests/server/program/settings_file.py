@@ -83,7 +83,7 @@ def a_team_applies_its_own_file():
     crocket(f"admin updateAcl {CLUSTER} -s User:team -r Group:team-* -a Create,Update,Get,List -d Allow")
     Path("team.yml").write_text("groups:\n  team-mail:\n    retries: 7\n")
     done = crocket("apply -f team.yml", env=os.environ | dict(ROCKETMQ_ACCESS_KEY="team", ROCKETMQ_SECRET_KEY="team-secret"))
-    assert "0.4.0" not in done.stdout + done.stderr, done
+    assert "runs Crocket" not in done.stdout + done.stderr, done
     crocket("apply -f team.yml --dry-run --exit-code")
     crocket("delete group team-mail --yes")
     crocket("delete user team --yes")

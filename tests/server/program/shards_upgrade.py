@@ -1,14 +1,14 @@
-"""A cluster of 0.5.0, which knows no shards, with users and verified certificates, is upgraded, grows by a shard, and shrinks again."""
+"""A cluster of the previous release, with users and verified certificates, is upgraded, grows by a shard, and shrinks again."""
 # label: patient
 
 from pathlib import Path
 
-from harness.machines import address, until
-from harness.servers import START_S, crocket, exits, output, release, servers
+from harness.machines import address
+from harness.servers import crocket, exits, release, servers
 from server.program.support import shard_machines as machines
 from server.program.support.shard_machines import FIRST, shards_of
 
-OLDER, TWO = release("CROCKET_0_5_0"), (4, 5, 6)
+OLDER, TWO = release("CROCKET_OLDER"), (4, 5, 6)
 TLS = "--tls-config crocket-certs/ops.properties"
 ADD = f"admin addShard -m {address(4)}:9876 -w 1 {TLS}"
 
@@ -31,19 +31,15 @@ for number in FIRST + TWO:
     settings.write_text(settings.read_text().replace("\n#tls", "\ntls"))
 for number in FIRST:
     machines.start(number, FIRST, program=OLDER, **certificate(number))
-for number in TWO:
-    machines.start(number, TWO, "two", **certificate(number))
 machines.await_in_sync(FIRST, tls=TLS)
 crocket(f"create topic orders --queues 1 {TLS}", program=OLDER)
 crocket(f"create topic accounts --queues 2 --ordered {TLS}", program=OLDER)
 machines.create_shop("orders", "accounts", tls=TLS)
 
-until(lambda: "cannot register" in servers[4].log(), START_S, "the older name servers refuse the shard")
-assert "two-broker" not in output(f"admin clusterList {TLS}")
-upgrade(1)
-exits(1, "upgrade", ADD)
-upgrade(2)
-upgrade(3)
+for number in FIRST:
+    upgrade(number)
+for number in TWO:
+    machines.start(number, TWO, "two", **certificate(number))
 
 application = machines.Application({"orders": "", "accounts": "--order alice"}, TLS)
 crocket(ADD)

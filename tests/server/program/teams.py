@@ -1,15 +1,12 @@
 """Two teams with the manual's limited users keep their topics and groups in two folders. The server does not trust their machine."""
-# test teams: current
-# test teams_older, patient: older
 
 import json
 import os
 import re
-import sys
 from pathlib import Path
 
 from harness.machines import Host, make_bridge
-from harness.servers import CROCKET, crocket, exits, in_terminal, lines, output, printed, release, servers, will_say
+from harness.servers import CROCKET, crocket, exits, in_terminal, lines, output, printed, servers, will_say
 from harness.users import USERS, environment, secret_of
 
 CI_USER = re.findall(r"```yaml\n(.*?)```", (Path(__file__).resolve().parents[3] / "docs/apply.md").read_text(), re.S)[1]
@@ -194,33 +191,16 @@ def several_brokers_refuse_an_own_revocation():
     apply("users: {hr: {permissions: {'Cluster:*': 'Allow Get,Update'}}}", user="hr", says="^1 changed")
 
 
-def an_older_server_is_refused_first():
-    os.environ["SHOP_CI_SECRET"] = secret_of("shop-ci")
-    apply(CI_USER)
-    apply("topics: {shop-old: {}}", user="shop-ci")
-    ordered = "topics: {shop-orders: {ordered: true}}"
-    for text, options in (ordered, ""), ("topics: {}", f"--prefix shop- {PRUNE}"):
-        apply(text, options, "shop-ci", 1, "nothing was changed.*name servers")
-    apply("groups: {shop-reader: {start: {shop-old: start}}}", code=1, says="a start needs")
-    assert names("topics") == {"shop-old"} and not names("groups")
-    apply(ordered)
-    assert ":8" in pins("shop-orders")
-
-
 make_bridge()
 host = Host(1)
 os.environ.update(environment("admin", f"{host.address}:9876"))
-if sys.argv[1:] == ["older"]:
-    start_server(release("CROCKET_0_4_0"))
-    an_older_server_is_refused_first()
-else:
-    start_server()
-    each_applies_its_folder()
-    neither_touches_the_other()
-    other_files_delete_nothing()
-    pruning()
-    starts()
-    warnings_and_exports()
-    keeping_permissions()
-    a_limited_user_keeps_users()
-    several_brokers_refuse_an_own_revocation()
+start_server()
+each_applies_its_folder()
+neither_touches_the_other()
+other_files_delete_nothing()
+pruning()
+starts()
+warnings_and_exports()
+keeping_permissions()
+a_limited_user_keeps_users()
+several_brokers_refuse_an_own_revocation()

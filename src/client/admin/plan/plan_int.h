@@ -50,7 +50,7 @@ void plan_warn(struct plan *p, enum plan_risk risk, const char *fmt, ...) __attr
 /* Returns -1 with err, unless the planner only warns. */
 int plan_refuse(struct plan *p, enum plan_risk risk, struct err *err, const char *fmt, ...)
     __attribute__((format(printf, 4, 5)));
-/* Returns a broker before 0.4.0, or of Java; NULL if there is none. */
+/* Returns a broker that is not Crocket's; NULL if there is none. */
 const char *planner_older_broker(struct planner *r);
 struct request;
 /* Sends a change that has no effect, so there is nothing to ask the user. */
