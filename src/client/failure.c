@@ -89,7 +89,6 @@ bool rmq_remark_is(struct str text, enum rmq_remark remark)
     /* A second text is that of RocketMQ 4. */
     static const char *const texts[][2] = {
         [REMARK_UNKNOWN_ATTRIBUTE] = {"unsupported key"},
-        [REMARK_UNKNOWN_VALUE] = {"value is not in set"},
         [REMARK_NO_RECORD] = {"can not find message by the offset"},
         [REMARK_NO_PART] = {"no such part"},
         [REMARK_NO_SQL] = {"SQL92"},

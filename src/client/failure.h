@@ -41,7 +41,6 @@ bool rmq_confirm_unsupported(struct rmq_client *c, const char *address, struct s
 /* Refusals that only their remarks tell apart. */
 enum rmq_remark {
     REMARK_UNKNOWN_ATTRIBUTE,
-    REMARK_UNKNOWN_VALUE,
     REMARK_NO_RECORD,
     REMARK_NO_PART,
     REMARK_NO_SQL,

@@ -122,7 +122,7 @@ static void say_end(struct switching *s, int64_t open_ms)
             continue;
         same_names |= cluster_info_broker(&s->cluster, m->from.broker) != NULL;
         follows &= !m->from_java;
-        held &= m->drained; /* brokers that know DRAINING also hold and forward sends */
+        held &= m->drained; /* a home that was drained also holds and forwards sends */
         closed_ms = m->closed_ms < closed_ms ? m->closed_ms : closed_ms;
         drained_ms = m->drained_ms < drained_ms ? m->drained_ms : drained_ms;
     }

@@ -12,9 +12,9 @@ struct region_move {
     struct map moving, all; /* name -> struct topic_config * in the new home; all: also those that are there already */
     struct mirror_pair pair;
     bool from_java;
-    bool unrelated; /* the old home has other messages at the offsets of the copies */
-    bool closed;    /* the old home may have another role than HOME */
-    bool drained;   /* it refuses consumers, and their positions are handed over. Older releases cannot do that alone */
+    bool unrelated;                /* the old home has other messages at the offsets of the copies */
+    bool closed;                   /* the old home may have another role than HOME */
+    bool drained;                  /* it refuses consumers, and their positions are handed over */
     int64_t drained_ms, closed_ms; /* monotonic times since which it refuses consumers, and producers */
     struct map stuck;              /* name -> char *: why a topic cannot be copied */
     struct map hidden;             /* name -> char *: starts of the queues that the topic no longer has */
