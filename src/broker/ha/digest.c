@@ -49,7 +49,6 @@ int digest_make(struct broker *b, bool all, struct digest *d, struct err *err)
     bool ok = true;
     d->master = broker_is_master(b);
     d->follows = digest_master(b, master);
-    d->sums_contents = true;
     d->promise = promise_of(b);
     d->retained = b->retained ? trash_copies_digest(b) : 0;
     if (store_digest(b->store, all, &d->store, err))
@@ -101,7 +100,7 @@ void digest_write(struct jw *w, const struct digest *d)
                JW("dueAfter", d->due_after_ms), JW("promisedOffset", d->promise.begin),
                JW("promisedSince", d->promise.since_ms), JW_BOOL("master", d->master), JW_BOOL("follows", d->follows),
                JW("examined", (int64_t)d->store.examined), JW("retained", d->retained),
-               JW_BOOL("sumsContents", d->sums_contents));
+               JW_BOOL("sumsContents", true)); /* 0.6.0 compares contents only if it reads this */
     write_sums(w, "queues", d->store.sums, DIGEST_BUCKETS);
     write_sums(w, "tables", d->tables, DIGEST_TABLES);
     if (d->has_timers)
@@ -116,7 +115,6 @@ bool digest_read(const struct json *doc, struct digest *out)
         .due_after_ms = json_i64(doc, "dueAfter", -1),
         .promise = {json_i64(doc, "promisedOffset", -1), json_i64(doc, "promisedSince", -1)},
         .retained = json_i64(doc, "retained", 0),
-        .sums_contents = json_bool(doc, "sumsContents", false),
         .master = json_bool(doc, "master", false),
         .follows = json_bool(doc, "follows", false),
     };

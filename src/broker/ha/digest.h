@@ -26,10 +26,9 @@ struct digest {
     uint64_t timers;
     uint64_t tables[DIGEST_TABLES];
     struct log_promise promise;
-    int64_t retained;   /* retained_digest */
-    bool sums_contents; /* it can be asked for log_contents; false: an older release */
-    bool master;        /* the broker is the master */
-    bool follows;       /* the broker is a replica that copies its master's log */
+    int64_t retained; /* retained_digest */
+    bool master;      /* the broker is the master */
+    bool follows;     /* the broker is a replica that copies its master's log */
 };
 
 /* Fills in the digest for d->store.range and d->due_after_ms. all: as in store_digest. */

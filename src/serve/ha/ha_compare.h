@@ -48,7 +48,6 @@ struct comparison {
     bool has_promise; /* also possible if the comparison has failed */
     struct log_promise promise;
     struct log_range range; /* the part of the log that both have */
-    bool sums_contents;     /* as in the other member's digest */
     enum completeness completeness;
     bool differs;         /* something differs, on either side, perhaps only for a moment */
     bool queues_differ;   /* that concerns queues or timers, of which the other member may have less */

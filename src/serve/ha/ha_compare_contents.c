@@ -54,8 +54,6 @@ bool ha_compare_contents(struct comparison *c, char about[LACK_TEXT])
 {
     struct compared_contents *m = &c->member->contents;
     int64_t file_size = broker_store_configuration(c->broker)->mappedFileSizeCommitLog;
-    if (!c->sums_contents)
-        return false;
     if (!m->begun) /* logs part at their ends */
         *m = (struct compared_contents){.begun = true, .next = c->range.end - c->range.end % file_size};
     /* A record surely begins where a file does. */
