@@ -406,7 +406,7 @@ CROCKET_API void crocket_resume(crocket_consumer *consumer, const crocket_queue 
 /* ---- topics and groups ---- */
 
 /* Creates a topic on all brokers; safe to call at each start. One that exists keeps all that is not named here, and once
- * it has had messages, its brokers. queues: on each broker; 0 names no number (since 0.4.0), and a new topic gets 8.
+ * it has had messages, its brokers. queues: on each broker; 0 names no number, and a new topic gets 8.
  * Where the number would hide a queue or move an ordered topic's keys, this leaves it, logs a warning and succeeds.
  * attributes: a list such as "+message.type=FIFO", or NULL. */
 CROCKET_API bool crocket_create_topic(crocket_client *client, const char *topic, int queues, const char *attributes,

@@ -40,7 +40,7 @@ struct broker_data {
     bool relays_sdks;   /* in routes: all its replicas have registered with RELAYS_SDKS */
     struct str drained; /* in routes: those that have registered with DRAINS_SDKS, as "a:1;b:2;" */
 };
-/* The broker makes SDKs that connect to it known to its master (decision 29): Crocket 0.4.0 or later, under controllers. */
+/* The broker makes SDKs that connect to it known to its master (decision 29): Crocket's, under controllers. */
 #define RELAYS_SDKS "relaysSdks"
 #define DRAINS_SDKS "drainsSdks" /* it is about to stop */
 

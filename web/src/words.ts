@@ -421,7 +421,6 @@ const chinese: Record<string, string> = {
   "Machine": "机器",
   "Master of": "主节点",
   "Replica of": "从节点",
-  "Apache RocketMQ, or Crocket before 0.3.0": "Apache RocketMQ，或 0.3.0 之前的 Crocket",
   "Connections": "连接",
   "Discards": "未投递记录",
   "All discards": "全部未投递记录",

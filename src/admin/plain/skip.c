@@ -63,7 +63,7 @@ static int skip_nothing(struct plain *p, struct err *err)
         err, ENOENT,
         "%s blocks a queue of group %s, so nothing was skipped. Only the first unfinished message of a queue "
         "counts, after 5 s. After a restart or failover, let a consumer fetch it once more. "
-        "Brokers of Apache RocketMQ, and of Crocket up to 0.3.0, cannot tell",
+        "Brokers of Apache RocketMQ cannot tell",
         id ? "no message with this id" : "no message", p->name);
 }
 

@@ -35,7 +35,7 @@ bool broker_ha_status(struct broker *b, const struct caller *c, struct buf *json
                JW("maxOffset", 0), JW("transferredByteInSecond", 0));
     jw_end_object(&w);
     replicas_write_status(b->replicas, &w);
-    /* By a 0 removeMachine, also that of 0.3.0, knows a group that never had a message. */
+    /* By a 0 removeMachine knows a group that never had a message. */
     int64_t log_end = markers_are_whole_log(b) ? 0 : st.log_max;
     jw_members(&w, JW_BOOL("master", broker_is_master(b)), JW("masterCommitLogMaxOffset", log_end));
     jw_end_object(&w);

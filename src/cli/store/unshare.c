@@ -18,7 +18,7 @@
 enum { TABLE_MAX = 1 << 30, USUAL_LOG_HOURS = 72 /* the store does not have the broker's fileReservedTime */ };
 
 #define GOING_BACK                                                                                                     \
-    ". Apache RocketMQ and Crocket 0.1.0 read only the commit log, and skip the rest. Export what you need, then add --" DISCARD_RETAINED
+    ". Apache RocketMQ reads only the commit log, and skips the rest. Export what you need, then add --" DISCARD_RETAINED
 
 static int check_folder(const char *dir, struct err *err)
 {

@@ -63,7 +63,7 @@ int rmq_find_key_on(struct rmq_client *c, const struct rmq_broker *b, const stru
 int rmq_find_waiting_on(struct rmq_client *c, const struct rmq_broker *b, const struct rmq_key_query *q,
                         struct rmq_found **out, size_t *count, struct err *err);
 /* Adds those of a compaction topic that have left the key index, which may repeat others. Searches for as long as the
- * client's timeout. Only Crocket's brokers from 0.2.0 on can do that. */
+ * client's timeout. Only Crocket's brokers can do that. */
 int rmq_find_compacted_on(struct rmq_client *c, const struct rmq_broker *b, const struct rmq_key_query *q,
                           struct rmq_found **out, size_t *count, struct err *err);
 /* Like rmq_find_key_on, for an address, and for an id that was stored alone: a stream topic can be searched for that. */

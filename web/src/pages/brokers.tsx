@@ -46,7 +46,7 @@ function BrokerLinks(props: { brokers: Broker[] }): JSX.Element {
 function Versions(props: { brokers: Broker[] }): JSX.Element {
   const versions = grouped(props.brokers.filter((b) => b.error === undefined), (b) => b.crocketVersion ?? b.version ?? "");
   if (versions.length === 0) return <>–</>;
-  return <>{versions.map(([b]) => (b.crocketVersion === undefined ? <div title={t("Apache RocketMQ, or Crocket before 0.3.0")}>{b.version}</div> : <div>Crocket {b.crocketVersion}</div>))}</>;
+  return <>{versions.map(([b]) => (b.crocketVersion === undefined ? <div title="Apache RocketMQ">{b.version}</div> : <div>Crocket {b.crocketVersion}</div>))}</>;
 }
 
 type Figure = "in" | "out" | "disk" | "since" | "oldest";
