@@ -4,6 +4,8 @@
 #include "broker/group/request_mode.h"
 #include "broker/metrics/metrics.h"
 
+#include <errno.h>
+
 static const char *const request_modes[] = {
     [REQUEST_MODE_PULL] = "PULL",
     [REQUEST_MODE_POP] = "POP",
@@ -42,3 +44,13 @@ static const struct conf_key keys[] = {
 };
 
 const struct conf_table broker_conf_table = {"broker", keys, sizeof keys / sizeof keys[0]};
+
+int broker_conf_check_deleted(struct str key, struct str value, struct err *err)
+{
+    if (!str_ieq(key, STR_LIT("proxyAdminRequireAuth")) || str_ieq(str_trim(value), STR_LIT("false")))
+        return 0;
+    return err_set(
+        err, ENOTSUP,
+        "the key proxyAdminRequireAuth no longer exists: write grpcAdminServerAuthEnable=true instead, which "
+        "needs authenticationEnabled=true and authorizationEnabled=true");
+}

@@ -19,15 +19,14 @@ struct broker_conf {
 
 extern const struct conf_table broker_conf_table;
 
-/* The port of the Admin service, which one of two keys sets. */
-struct admin_port {
-    int32_t number; /* 0 or less: there is none */
-    const char *key;
-};
-static inline struct admin_port broker_admin_port(const struct broker_conf *c)
+/* Returns the port of the Admin service; 0 or less: there is none. */
+static inline int32_t broker_admin_port(const struct broker_conf *c)
 {
-    return c->grpcAdminServerEnable ? (struct admin_port){c->grpcAdminServerPort, "grpcAdminServerPort"}
-                                    : (struct admin_port){c->proxyAdminEnabled ? c->adminGrpcPort : 0, "adminGrpcPort"};
+    return c->grpcAdminServerEnable ? c->grpcAdminServerPort : 0;
 }
+
+/* Returns -1 with ENOTSUP if the line asks for a protection whose key no longer exists. Other unknown keys are ignored in
+ * files, but a server must not start with less protection than its file asks for. */
+int broker_conf_check_deleted(struct str key, struct str value, struct err *err);
 
 #endif

@@ -137,7 +137,7 @@ static int open_grpc_port(struct broker_server *s, struct err *err)
     if (port < 0 || grpc_face_open(&s->grpc, s->backend, s->options.conf->proxyProtocolAddresses, s->listen_host,
                                    (uint16_t)port, err) == 0)
         return 0;
-    if (s->options.wants_grpc || broker_admin_port(s->options.conf).number > 0)
+    if (s->options.wants_grpc || broker_admin_port(s->options.conf) > 0)
         return -1;
     LOG(LOG_WARN, "broker", "no client can connect by gRPC: %s; grpcServerPort sets another port", err->text);
     return 0;

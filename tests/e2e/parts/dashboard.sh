@@ -17,7 +17,7 @@ part_dashboard() {
     [ "$kind" = crocket ] || return 0
     python_install "$home" "$E2E_DIR/dashboard/requirements.txt"
     # shellcheck disable=SC2046 # no setting has a blank
-    step 'dashboard: the server starts' server_start "$kind" "$dir" grpcServerPort="$GRPC_PORT" adminGrpcPort=$((GRPC_PORT + 1)) \
+    step 'dashboard: the server starts' server_start "$kind" "$dir" grpcServerPort="$GRPC_PORT" grpcAdminServerEnable=true grpcAdminServerPort=$((GRPC_PORT + 1)) \
         $(access_settings) || return
     step 'dashboard: topic, group and users are made' dashboard_prepare || return
     "$home/bin/python" "$E2E_DIR/dashboard/suite.py" "127.0.0.1:$GRPC_PORT" "127.0.0.1:$((GRPC_PORT + 1))" >"$log" 2>&1

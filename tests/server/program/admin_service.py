@@ -35,23 +35,22 @@ def serves(port):
 
 def keys():
     start_proxy(FIRST, grpcAdminServerEnable=True, grpcAdminServerPort=FIRST)
-    start_proxy(SECOND, adminGrpcPort=SECOND)
+    start_proxy(SECOND, grpcAdminServerEnable=True, grpcAdminServerPort=SECOND)
     assert all(serves(port) for port in (BROKER, FIRST, SECOND))
     start_proxy(18300, grpcAdminServerPort=18300)
-    start_proxy(18400, adminGrpcPort=18400, proxyAdminEnabled=False)
-    assert not is_open(18300) and not is_open(18400)
+    assert not is_open(18300)
     start_proxy(18500, grpcAdminServerEnable=True, grpcAdminServerPort=18500, grpcAdminServerAuthEnable=True)
     assert not serves(18500)
 
 
 def without_permissions():
-    """A server that checks users, but not their permissions, is enough only for the older key."""
+    """A server that checks users, but not their permissions, is not enough for grpcAdminServerAuthEnable."""
     secret, now = "a-long-secret-of-the-test", time.strftime("%Y%m%dT%H%M%SZ", time.gmtime())
     signature = hmac.new(secret.encode(), now.encode(), "sha1").hexdigest().upper()
     login = {"x-mq-date-time": now, "authorization": f"MQv2-HMAC-SHA1 Credential=admin, SignedHeaders=x-mq-date-time, Signature={signature}"}
     users = dict(authenticationEnabled="true", initAuthenticationUser=json.dumps(dict(username="admin", password=secret)))
     for offset, required, served in (
-        (1000, dict(proxyAdminRequireAuth="true"), True),
+        (1000, {}, True),
         (2000, dict(grpcAdminServerAuthEnable="true"), False),
         (3000, dict(grpcAdminServerAuthEnable="true", authorizationEnabled="true"), True),
     ):

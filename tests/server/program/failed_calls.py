@@ -171,7 +171,7 @@ class Callers:
         proxy = f"proxy -n {names} --grpc-port {self.grpc_port} --remoting-port {self.remoting_port} --http-port {self.http_port}"
         console = f"broker -n {names} --data {name} --broker-port 0 --grpc-port -1 --console-port {self.console_port}"
         self.servers = [
-            servers.start(f"{name}-proxy", proxy, adminGrpcPort=self.admin_port),
+            servers.start(f"{name}-proxy", proxy, grpcAdminServerEnable="true", grpcAdminServerPort=self.admin_port),
             servers.start(f"{name}-console", console, haListenPort=0, mappedFileSizeCommitLog=1 << 20),
         ]
 

@@ -229,7 +229,7 @@ def lost_broker():
 
 
 KEYS = dict(enableLmq="true", enableMultiDispatch="true", mappedFileSizeCommitLog=1 << 20)
-servers.start("a", "server --data a", adminGrpcPort=ADMIN, metricsExporterNames="BOTH", messageDelayLevel="1s", **KEYS)
+servers.start("a", "server --data a", grpcAdminServerEnable="true", grpcAdminServerPort=ADMIN, metricsExporterNames="BOTH", messageDelayLevel="1s", **KEYS)
 for situation in pull, unusual_queues, pop_in_flight, ordered_pop, pop_retries, lite_topics:
     situation()
 behind_proxy()

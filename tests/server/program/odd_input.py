@@ -45,7 +45,7 @@ def heartbeat(client, group="G", producers="P", expression="*"):
 
 
 def start():
-    keys = dict(brokerName="broker-a", mappedFileSizeCommitLog=16 << 20, enableLmq="true", enableMultiDispatch="true", adminGrpcPort=ADMIN, metricsExporterNames="BOTH")
+    keys = dict(brokerName="broker-a", mappedFileSizeCommitLog=16 << 20, enableLmq="true", enableMultiDispatch="true", grpcAdminServerEnable="true", grpcAdminServerPort=ADMIN, metricsExporterNames="BOTH")
     secrets = dict(metricsGrpcExporterHeader="Authorization:TOKEN", ossSecretKey="TOKEN", objectStoreSecretKey="TOKEN")
     servers.spawn("server", f"server --data data --advertise 127.0.0.1 --console-port {CONSOLE}", **keys | secrets)
     servers.spawn("controller", "controller --data controller --listen 127.0.0.1")

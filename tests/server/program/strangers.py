@@ -80,7 +80,7 @@ METRICS = "--set metricsExporterType=PROM"
 server = start(
     "server",
     f"server --data data {SMALL} --open-to {CLIENT} --http-port 8082 --enable-proxy --remoting-port 8083 --console-secret-file secret {METRICS}",
-    **dict(trustedAddresses=TRUSTED, legacyServers=LEGACY, metricsAllowedAddresses=f"{PROMETHEUS}/32", adminGrpcPort=8084, filterServerNums=1),
+    **dict(trustedAddresses=TRUSTED, legacyServers=LEGACY, metricsAllowedAddresses=f"{PROMETHEUS}/32", grpcAdminServerEnable="true", grpcAdminServerPort=8084, filterServerNums=1),
     **dict(externalListenPort=9877, externalBrokerHost="gateway"),
 )
 says(f"open to +this machine, its peers and {CLIENT}, without a login", server.log)

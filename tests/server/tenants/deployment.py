@@ -30,7 +30,7 @@ BROKER = {
 def start_broker(name, command, **keys):
     remoting, grpc, admin = PORTS[name]
     ports = f"--advertise 127.0.0.1 --broker-port {remoting} --grpc-port {grpc} --http-port {HTTP_PORTS[name]}"
-    servers.spawn(name, f"{command} --data {name} {ports}", **USERS, **GRPC, **BROKER, **keys, adminGrpcPort=admin)
+    servers.spawn(name, f"{command} --data {name} {ports}", **USERS, **GRPC, **BROKER, **keys, grpcAdminServerEnable="true", grpcAdminServerPort=admin)
 
 
 def wait_for(master, replicas):
@@ -55,4 +55,4 @@ def start_brokers(**keys_of_master):
 def start_proxy():
     remoting, grpc, admin = PORTS["proxy"]
     command = f"proxy -n {NAMES} --remoting-port {remoting} --grpc-port {grpc} --http-port {HTTP_PORTS['proxy']}"
-    servers.start("proxy", command, env=environment("inner"), **GRPC, adminGrpcPort=admin)
+    servers.start("proxy", command, env=environment("inner"), **GRPC, grpcAdminServerEnable="true", grpcAdminServerPort=admin)

@@ -240,7 +240,7 @@ static void list_ports(const struct server_conf *c, struct own_port out[PORTS])
     out[2] = (struct own_port){c->store.haListenPort, "listenPort. A broker also uses the port above"};
     out[3] = (struct own_port){b->grpcServerPort, "grpcServerPort"};
     out[4] = (struct own_port){metrics ? b->metricsPromExporterPort : 0, "metricsPromExporterPort"};
-    out[5] = (struct own_port){b->grpcServerPort >= 0 ? broker_admin_port(b).number : 0, broker_admin_port(b).key};
+    out[5] = (struct own_port){b->grpcServerPort >= 0 ? broker_admin_port(b) : 0, "grpcAdminServerPort"};
     out[6] = (struct own_port){b->httpPort, "httpPort"};
 }
 

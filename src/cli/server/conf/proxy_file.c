@@ -66,9 +66,6 @@ static const char *const same[] = {
     "grpcAdminServerPort",
     "grpcAdminServerAuthEnable",
     "grpcAdminServerRequestTimeoutMillis",
-    "adminGrpcPort",
-    "proxyAdminEnabled",
-    "proxyAdminRequireAuth",
 };
 
 /* Limits of Java's proxy that mean "none" at 0 or below, and the values that stand for that here. */
@@ -263,6 +260,7 @@ static struct str our_value(const char *key, struct str theirs)
 int proxy_file_apply(struct proxy_file *f, struct server_conf *c, struct err *err)
 {
     const char *idle = "";
+    struct err why;
     if (f->doc == NULL)
         return 0;
     JSON_EACH(member, f->doc) {
@@ -271,6 +269,8 @@ int proxy_file_apply(struct proxy_file *f, struct server_conf *c, struct err *er
         bool is_read = ours && member->kind != JSON_OBJECT;
         for (struct str rest = str_from(understood), one; str_split(&rest, ',', &one);)
             is_read |= str_ieq(one, key);
+        if (broker_conf_check_deleted(key, json_text(member), &why))
+            return err_set(err, why.code, "%s: %s", f->path, why.text);
         if (ours && set(f, c, ours, our_value(ours, json_text(member)), err))
             return -1;
         if (!is_read && (strcasestr(name, "auth") || strcasestr(name, "acl") || strcasestr(name, "tls")))

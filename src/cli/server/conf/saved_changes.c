@@ -71,7 +71,8 @@ static int set_broker(void *arg, struct str key, struct str value, struct err *e
     bool of_store = conf_find(&store_conf_table, key) != NULL;
     const struct conf_table *t = of_store ? &store_conf_table : &broker_conf_table;
     const struct conf_key *k = conf_find(t, key);
-    if (conf_set(t, of_store ? (void *)&c->store : &c->broker, key, value, err))
+    if (broker_conf_check_deleted(key, value, err) ||
+        conf_set(t, of_store ? (void *)&c->store : &c->broker, key, value, err))
         return -1;
     if (k)
         server_conf_note(c, k->name);

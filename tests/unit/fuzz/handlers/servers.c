@@ -152,7 +152,8 @@ static void start_broker(void)
         else
             SET(&store_conf_table, &s.store_conf, settings[i][0], "%s", settings[i][1]);
     listens(PORT_ADMIN, free_port());
-    SET(&broker_conf_table, &s.conf, "adminGrpcPort", "%u", ports[PORT_ADMIN]);
+    SET(&broker_conf_table, &s.conf, "grpcAdminServerEnable", "%s", "true");
+    SET(&broker_conf_table, &s.conf, "grpcAdminServerPort", "%u", ports[PORT_ADMIN]);
     SET(&broker_conf_table, &s.conf, "namesrvAddr", "%s", s.addresses[PORT_NAMESRV]);
     SET(&store_conf_table, &s.store_conf, "storePathRootDir", "%s/store", s.dir);
     snprintf(s.config_file, sizeof s.config_file, "%s/broker.conf", s.dir);
