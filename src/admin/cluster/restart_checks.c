@@ -1,15 +1,18 @@
 /*
  * What rollingRestart checks before it stops the first server. It cannot know whether the operator's command installs a
- * release, so a cluster with servers that know no openTo must be ready for this one.
+ * release, so no broker may be older than the previous release, and a cluster with servers that know no openTo must be ready
+ * for this one.
  *
  * Such a server shows its users and its certificate, but not the file, options and variables of its next start. Only a command
  * on its machine can see those, so the verdict of --check replaces what the servers show.
  */
 #include "admin/cluster/machines.h"
 #include "base/need.h"
+#include "client/admin/broker.h"
 #include "client/admin/exposure.h"
 #include "client/admin/look.h"
 #include "client/admin/namesrv.h"
+#include "client/admin/versions.h"
 #include "client/route.h"
 
 #include <errno.h>
@@ -26,6 +29,8 @@ struct restart_checks {
 
 static void ask_broker(struct look *l)
 {
+    if (rmq_runtime_info(&l->client, l->address, &l->state, IGNORED))
+        l->state = (struct kv_table){0};
     if (rmq_broker_config(&l->client, l->address, &l->config, &l->err) == 0)
         l->err.code = 0;
 }
@@ -80,6 +85,20 @@ static bool has_older(const struct looks *all)
 }
 
 /* ---- what the servers show ---- */
+
+static int check_releases(const struct restart_checks *k, struct err *err)
+{
+    for (const struct look *b = k->brokers.items; b < k->brokers.items + k->brokers.count; b++) {
+        const struct str release = rmq_too_old_release(&b->state);
+        if (release.len)
+            return err_set(
+                err, ENOTSUP,
+                "no server was stopped, because the broker %s runs Crocket %.*s, and this release can share a cluster only with " OLDEST_PEER_RELEASE
+                " or later. Upgrade one release at a time, with the rollingRestart of each: crocket help upgrades",
+                b->address, STR_ARG(release));
+    }
+    return 0;
+}
 
 static struct str host_of(const struct look *l)
 {
@@ -216,7 +235,9 @@ int restart_checks(struct machines_restart *m, struct str brokers, struct err *e
     if (command && str_blank(str_from(command)))
         return err_set(err, ARGS_WRONG, "--check is empty; give a shell command");
     ask_all(&k, brokers);
-    if (command)
+    if (check_releases(&k, err))
+        rc = -1;
+    else if (command)
         rc = run_check(&k, command, err);
     else if (has_older(&k.brokers) || has_older(&k.namesrvs) || has_older(&k.controllers))
         rc = check_shown(&k, err);

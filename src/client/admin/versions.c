@@ -1,8 +1,21 @@
 #include "client/admin/versions.h"
 
+#include "client/admin/broker.h"
 #include "client/admin/namesrv.h"
 #include "client/client_int.h"
 #include "client/route.h"
+
+#include <stdio.h>
+
+struct str rmq_too_old_release(const struct kv_table *state)
+{
+    const struct str release = kv_table_get(state, STR_LIT("crocketVersion"));
+    char text[32];
+    if (release.len == 0)
+        return STR_NULL;
+    snprintf(text, sizeof text, "%.*s", STR_ARG(release));
+    return strverscmp(text, OLDEST_PEER_RELEASE) < 0 ? release : STR_NULL;
+}
 
 static bool is_older(struct rmq_client *c, struct str has, const char *version)
 {

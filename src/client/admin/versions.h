@@ -4,6 +4,13 @@
 
 #include "client/client.h"
 
+/* The previous release: the oldest one that may be in a cluster with this one. */
+#define OLDEST_PEER_RELEASE "0.6.0"
+
+struct kv_table;
+/* Returns the release in a broker's runtime information if it is older than that; otherwise, and for Java's, an empty text. */
+struct str rmq_too_old_release(const struct kv_table *state);
+
 #define ANY_CROCKET "" /* as the version below: only Apache RocketMQ is older */
 
 /* Return the address of a server that is Apache RocketMQ's, or older than this version of Crocket, or does not tell;

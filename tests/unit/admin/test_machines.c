@@ -1,4 +1,5 @@
 /* Commands that restart, add and remove machines do nothing while one more missing machine would stop the cluster. */
+#include "client/admin/versions.h"
 #include "unit/admin/run_admin.h"
 
 #define GROUP                                                                                                          \
@@ -167,6 +168,24 @@ static void an_upgrade_that_would_fail_does_not_begin(void **state)
     }
 }
 
+static void a_rolling_upgrade_skips_no_release(void **state)
+{
+    static const struct {
+        const char *info;
+        bool stops;
+    } cases[] = {{"{'table':{'crocketVersion':'0.5.0'}}", true},
+                 {"{'table':{'crocketVersion':'" OLDEST_PEER_RELEASE "'}}", false},
+                 {"{'table':{'crocketVersion':'0.100.0'}}", false},
+                 {"{'table':{}}", false}};
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        const struct canned_answer answers[] = {
+            {REQ_GET_BROKER_RUNTIME_INFO, .body = cases[i].info}, GROUP, TWO_COPIES};
+        RUN(answers, "rollingRestart -w 0 -t 1 --check true");
+        has(printed, cases[i].stops ? "runs Crocket 0.5.0" : "stopped after 0 of 2 machines");
+        assert_int_equal(count(printed, "no server was stopped"), cases[i].stops);
+    }
+}
+
 /* The controller knows a replica's state from its heartbeats, which may be older than its entry in the in-sync set. */
 static void a_switch_waits_for_a_replica_that_has_just_joined(void **state)
 {
@@ -245,6 +264,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(a_name_server_that_lacks_brokers_stops_a_rolling_restart),
                                        cmocka_unit_test(an_upgrade_that_would_fail_does_not_begin),
+                                       cmocka_unit_test(a_rolling_upgrade_skips_no_release),
                                        cmocka_unit_test(a_dry_run_lists_all_masters_of_the_machines_that_restart),
                                        cmocka_unit_test(a_machine_is_removed_only_while_the_others_run),
                                        cmocka_unit_test(the_group_of_a_machine_that_leaves_ends_if_it_is_empty),

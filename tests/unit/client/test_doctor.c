@@ -1,5 +1,6 @@
 /* What the doctor says of brokers that name servers have no more, and of groups, with canned servers. */
 #include "client/admin/doctor/doctor.h"
+#include "client/admin/versions.h"
 #include "model/pace.h"
 #include "os/clock.h"
 #include "unit/canned_server.h"
@@ -164,6 +165,18 @@ static void replicas_that_cannot_copy_say_why(void **state)
     assert_null(strstr(said, "lower minInSyncReplicas"));
     DOCTOR(gone);
     assert_non_null(strstr(said, "Start the missing replicas"));
+}
+
+static void a_broker_before_the_previous_release_is_told(void **state)
+{
+    static const struct canned_answer old[] = {{REQ_GET_BROKER_RUNTIME_INFO,
+                                                .body = "{'table':{'crocketVersion':'0.5.0'}}"},
+                                               ALIVE},
+                                      previous[] = {{REQ_GET_BROKER_RUNTIME_INFO,
+                                                     .body = "{'table':{'crocketVersion':'" OLDEST_PEER_RELEASE "'}}"},
+                                                    ALIVE};
+    assert_non_null(strstr(DOCTOR(old), "runs Crocket 0.5.0, but"));
+    assert_null(strstr(DOCTOR(previous), "runs Crocket"));
 }
 
 static void a_slow_broker_is_told_with_the_part_to_look_at(void **state)
@@ -726,6 +739,7 @@ int main(void)
         cmocka_unit_test(a_machine_that_somebody_restarts_is_no_trouble),
         cmocka_unit_test(a_stopped_replica_group_is_noted),
         cmocka_unit_test(a_clock_that_is_off_is_told),
+        cmocka_unit_test(a_broker_before_the_previous_release_is_told),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

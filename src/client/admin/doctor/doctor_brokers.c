@@ -1,5 +1,6 @@
 /* The checks of brokers by "crocket doctor". */
 #include "client/admin/doctor/doctor_int.h"
+#include "client/admin/versions.h"
 #include "client/route.h"
 #include <assert.h>
 
@@ -157,6 +158,14 @@ static void check_master(struct doctor *d, const struct look *l)
         doctor_finds(d, TROUBLE_WRITES_WIPED, OF(l->name), OF(namesrv));
 }
 
+static void check_release(struct doctor *d, const struct look *l)
+{
+    const struct str release = rmq_too_old_release(&l->state);
+    if (release.len)
+        doctor_finds(d, TROUBLE_RELEASE_TOO_OLD, OF(l->name), OF(l->address), OF(release),
+                     OF(STR_LIT(OLDEST_PEER_RELEASE)));
+}
+
 static void check_broker(struct doctor *d, const struct look *l)
 {
     if (!d->namesrv_is_here && doctor_is_here(l->address)) {
@@ -165,6 +174,7 @@ static void check_broker(struct doctor *d, const struct look *l)
         if (!doctor_finds_silent(d, l, arena_printf(d->arena, "the broker %.*s", STR_ARG(l->name))))
             doctor_finds(d, l->id == 0 ? TROUBLE_MASTER_SILENT : TROUBLE_SLAVE_SILENT, OF(l->name), OF(l->err.text));
     } else {
+        check_release(d, l);
         check_disk(d, l);
         check_tier(d, l);
         check_own(d, l);

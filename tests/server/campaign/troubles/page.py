@@ -94,6 +94,7 @@ NOT_TRIED = {
     "controllers-refuse": "a copy of a machine's data beside the machine (`tests/server/program/copied_broker.py`)",
     "machine-foreign": "takes a lost machine that returns after a recovery (`tests/server/program/lost_majority.py`)",
     "machine-twin": "takes two disks with one machine's number (`tests/unit/cli/test_machine_numbers.c`)",
+    "release-too-old": "takes a broker of a release before the previous one (`tests/unit/client/test_doctor.c`)",
     "controllers-unchecked": "takes a doctor outside a NAT (`tests/server/program/internal_address.py`)",
     "controller-removed": "a configuration that is left behind when a machine is removed",
     "clock-jumped": "takes a clock that jumps by more than a day (`tests/unit/service/test_trash.c`)",
