@@ -107,13 +107,14 @@ static struct group_config_wrapper read_groups(struct rmq_client *c)
 
 static int print_groups(struct view *v, struct err *err)
 {
-    static const struct column columns[] = {{"#Group", "group", -40},
-                                            {"#Members", "clientCount", 8},
-                                            {"#Lag", "lag", 14, AS_COUNT},
-                                            {"#Topics", "topics", -20},
-                                            {NULL, "rate", 1, IS_RARE, "Rate limit"},
-                                            {NULL, "paused", -1, IS_RARE | IS_BAD, "Paused"},
-                                            {NULL, "overdueBytes", 1, AS_BYTES | IS_RARE | IS_BAD, "Overdue"}};
+    static const struct column columns[] = {
+        {"#Group", "group", -40},
+        {"#Members", "clientCount", 8},
+        {"#Lag", "lag", 14, AS_COUNT},
+        {"#Topics", "topics", -20},
+        {"#Rate Limit", "rate", 12, IS_RARE, "Rate limit"},
+        {"#Paused", "paused", -8, IS_RARE | IS_BAD, "Paused"},
+        {"#Overdue Bytes", "overdueBytes", 14, AS_BYTES | IS_RARE | IS_BAD, "Overdue"}};
     struct output *o = &v->out;
     struct rmq_client *c = &v->client;
     struct str *groups;
@@ -121,7 +122,6 @@ static int print_groups(struct view *v, struct err *err)
     if (rmq_user_groups(c, &groups, &n, err))
         return -1;
     const struct group_config_wrapper all = read_groups(c);
-    int64_t *overdue = need(arena_calloc(&c->arena, (n + 1) * sizeof *overdue));
     output_table(o, "groups", columns, sizeof columns / sizeof columns[0]);
     for (size_t i = 0; i < n; i++) {
         const struct group_config *config =
@@ -135,23 +135,10 @@ static int print_groups(struct view *v, struct err *err)
         output_cells(o, rate.len ? CELL(rate) : CELL_UNKNOWN(o),
                      config ? CELL_BOOL(!config->consume_enable) : CELL_UNKNOWN(o),
                      begun ? CELL(g.progress.overdue_bytes) : CELL_UNKNOWN(o));
-        overdue[i] = g.progress.overdue_bytes;
     }
     output_table_end(o);
     if (n == 0)
         output_text(o, "No groups yet: a group is created when its first consumer connects.\n");
-    if (output_is_terminal(o))
-        return 0;
-    for (const struct group_config *g = all.groups; g && g < all.groups + all.group_count; g++) {
-        const struct str rate = view_rate(v, group_attribute(g, STR_LIT("consume.rate")));
-        if (rate.len)
-            output_text(o, "Rate limit of %.*s: %.*s\n", STR_ARG(g->name), STR_ARG(rate));
-        if (!g->consume_enable)
-            output_text(o, "Paused: %.*s\n", STR_ARG(g->name));
-    }
-    for (size_t i = 0; i < n; i++)
-        if (overdue[i])
-            output_text(o, "Overdue bytes of %.*s: %lld\n", STR_ARG(groups[i]), (long long)overdue[i]);
     return 0;
 }
 

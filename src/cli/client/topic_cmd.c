@@ -56,15 +56,10 @@ static const char *places_text(struct view *v, const struct rmq_brokers *brokers
     return kept;
 }
 
-/* The text leaves out what is as usual. */
-static void print_main_settings(struct view *v, const struct rmq_topic_overview *t)
+static void write_main_settings(struct view *v, const struct rmq_topic_overview *t)
 {
-    if (v->out.json || topic_retention_ms(&t->config) > 0)
-        output_str(&v->out, "Retention:", "retention", view_retention(v, &t->config));
-    if (v->out.json || t->ordered)
-        view_flag(v, "Ordered:", "ordered", t->ordered);
-    if (v->out.json || t->paused)
-        view_flag(v, "Paused:", "paused", t->paused);
+    jw_members(&v->out.w, JW("retention", view_retention(v, &t->config)), JW_BOOL("ordered", t->ordered),
+               JW_BOOL("paused", t->paused));
 }
 
 static int print_configuration(struct view *v, const struct rmq_brokers *brokers, struct err *err)
@@ -89,22 +84,12 @@ static int print_configuration(struct view *v, const struct rmq_brokers *brokers
         attributes_cell(&v->out, &t);
     }
     output_table_end(&v->out);
-    if (output_is_terminal(&v->out))
+    if (!v->out.json)
         return 0;
     if (rmq_topic_overview(&v->client, brokers, v->name, &all, err))
         return -1;
-    print_main_settings(v, &all);
-    if (all.places.count)
-        output_text(&v->out, "Moved: %s\n", places_text(v, brokers, &all.places));
+    write_main_settings(v, &all);
     return 0;
-}
-
-static void print_bytes(struct output *o, const char *title, const char *json, int64_t bytes)
-{
-    if (bytes >= 0)
-        output_i64(o, title, json, bytes);
-    else if (!o->json)
-        output_str(o, title, json, STR_LIT("unknown"));
 }
 
 static void print_queues(struct view *v, const struct rmq_topic_stats *stats)
@@ -131,22 +116,22 @@ static void print_queues(struct view *v, const struct rmq_topic_stats *stats)
                     STR_ARG(v->name));
 }
 
-static void print_size(struct view *v, const struct rmq_topic_stats *stats)
+static void write_size(struct jw *w, const struct rmq_topic_stats *stats)
 {
-    output_text(&v->out, "\n");
-    output_i64(&v->out, "Messages stored:", "messageCount", stats->stored);
-    print_bytes(&v->out, "Bytes stored, about:", "storedBytes", stats->bytes);
-    print_bytes(&v->out, "Of these in the last hour:", "storedBytesLastHour", stats->last_hour_bytes);
+    jw_ki64(w, "messageCount", stats->stored);
+    if (stats->bytes >= 0)
+        jw_ki64(w, "storedBytes", stats->bytes);
+    if (stats->last_hour_bytes >= 0)
+        jw_ki64(w, "storedBytesLastHour", stats->last_hour_bytes);
 }
 
-static void print_load(struct view *v, const struct rmq_brokers *brokers)
+static void write_load(struct view *v, const struct rmq_brokers *brokers)
 {
     const struct rmq_rate messages = rmq_rate_of(&v->client, brokers, "TOPIC_PUT_NUMS", v->name),
                           bytes = rmq_rate_of(&v->client, brokers, "TOPIC_PUT_SIZE", v->name);
-    output_double(&v->out, "Messages a second, last minute:", "putTps", messages.tps);
-    output_double(&v->out, "Bytes a second, last minute:", "putBytesPerSecond", bytes.tps);
-    output_i64(&v->out, "Messages, last 24 hours or since the start:", "putMessages24Hours", messages.today);
-    output_i64(&v->out, "Bytes, last 24 hours or since the start:", "putBytes24Hours", bytes.today);
+    output_double(&v->out, NULL, "putTps", messages.tps);
+    output_double(&v->out, NULL, "putBytesPerSecond", bytes.tps);
+    jw_members(&v->out.w, JW("putMessages24Hours", messages.today), JW("putBytes24Hours", bytes.today));
 }
 
 static int print_consumers(struct view *v, struct err *err)
@@ -169,7 +154,7 @@ static int print_consumers(struct view *v, struct err *err)
     output_text(&v->out, count ? "\n" : "\nNo consumer group.\n");
     if (count == 0 && !v->out.json)
         return 0;
-    bool is_incomplete = false, has_footnote = !output_is_terminal(&v->out);
+    bool is_incomplete = false, has_footnote = !output_is_terminal(&v->out); /* a pipe has all columns */
     output_table(&v->out, "consumers", columns, sizeof columns / sizeof columns[0]);
     for (size_t i = 0; i < count; i++) {
         struct rmq_progress p;
@@ -194,8 +179,7 @@ static int print_consumers(struct view *v, struct err *err)
     }
     int rc = output_table_end(&v->out);
     if (has_footnote)
-        output_text(&v->out, "* of the group in all its topics%s\n",
-                    output_is_terminal(&v->out) ? ": retries, and dead letters" : "");
+        output_text(&v->out, "* of the group in all its topics: retries, and dead letters\n");
     if (v->out.json)
         jw_kbool(&v->out.w, "discardsIncomplete", is_incomplete);
     if (is_incomplete)
@@ -219,7 +203,7 @@ static void show_summary(struct view *v, const struct rmq_brokers *brokers, cons
                          rmq_rate_of(&v->client, brokers, "TOPIC_PUT_NUMS", v->name).tps);
 }
 
-/* A terminal gets the most wanted parts first. */
+/* The text has the most wanted parts first. */
 static int show_topic(struct view *v, const struct rmq_brokers *brokers, struct err *err)
 {
     struct rmq_topic_stats stats;
@@ -245,13 +229,13 @@ static int print_topic(struct view *v, struct err *err)
     struct rmq_topic_stats stats;
     if (rmq_topic_brokers(&v->client, v->name, &brokers, err))
         return -1;
-    if (output_is_terminal(&v->out))
+    if (!v->out.json)
         return show_topic(v, &brokers, err);
     if (print_configuration(v, &brokers, err) || rmq_topic_stats(&v->client, &brokers, v->name, &stats, err))
         return -1;
     print_queues(v, &stats);
-    print_size(v, &stats);
-    print_load(v, &brokers);
+    write_size(&v->out.w, &stats);
+    write_load(v, &brokers);
     return print_consumers(v, err);
 }
 

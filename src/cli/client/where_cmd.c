@@ -22,19 +22,17 @@ static const struct arg_option options[] = {
 };
 enum { OPTIONS = sizeof options / sizeof options[0] };
 
-/* A pipe keeps the released text of a refusal. */
-static const char *for_reader(const struct output *o, const char *text, char out[PLAIN_ERROR])
-{
-    return output_is_terminal(o) ? rmq_plain_error(text, out) : text;
-}
-
 static void print_groups(struct output *o, const struct rmq_where *w)
 {
-    static const struct column columns[] = {
-        {"#Group", "group", -32}, {"#State", "state", -40}, {NULL, NULL, -1, IS_RARE, "Last failure"}};
+    bool has_failure = false;
+    for (size_t i = 0; i < w->group_count; i++)
+        has_failure |= w->groups[i].failure.len > 0;
+    const struct column columns[] = {{"#Group", "group", -32},
+                                     {"#State", "state", -40},
+                                     {has_failure ? "#Last Failure" : NULL, NULL, -1, IS_RARE, "Last failure"}};
     char plain[PLAIN_ERROR];
     if (w->groups_unknown)
-        output_text(o, "  it is unknown which groups read it: %s\n", for_reader(o, w->groups_unknown, plain));
+        output_text(o, "  it is unknown which groups read it: %s\n", rmq_plain_error(w->groups_unknown, plain));
     else if (w->place == PLACE_QUEUE && w->group_count == 0)
         output_text(o, "  no consumer group subscribes to its topic, or has an offset there\n");
     if (w->group_count == 0)
@@ -43,10 +41,8 @@ static void print_groups(struct output *o, const struct rmq_where *w)
     output_table(o, "groups", columns, sizeof columns / sizeof columns[0]);
     for (size_t i = 0; i < w->group_count; i++) {
         char text[WHERE_TEXT];
-        output_cells(o, CELL(w->groups[i].group), CELL(for_reader(o, where_state_text(&w->groups[i], text), plain)),
+        output_cells(o, CELL(w->groups[i].group), CELL(rmq_plain_error(where_state_text(&w->groups[i], text), plain)),
                      CELL(w->groups[i].failure));
-        if (w->groups[i].failure.len && !output_is_terminal(o))
-            output_text(o, "  last failure: %.*s\n", STR_ARG(w->groups[i].failure));
     }
     output_table_end(o);
 }
@@ -107,7 +103,7 @@ static void print_text(struct output *o, const struct rmq_wheres *all)
     for (size_t i = 0; i < all->gap_count; i++) {
         char gap[PLAIN_ERROR], plain[PLAIN_ERROR];
         snprintf(gap, sizeof gap, "%.*s", STR_ARG(all->gaps[i]));
-        output_text(o, "The result may be incomplete: %s\n", for_reader(o, gap, plain));
+        output_text(o, "The result may be incomplete: %s\n", rmq_plain_error(gap, plain));
     }
 }
 

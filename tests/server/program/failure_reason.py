@@ -65,7 +65,7 @@ send_back(retries[0].handle[1], "pulls", -1)  # the last attempts give no reason
 for name in ("pops", "ordered"):
     send_back(pop(name)[0], name, -1)
 until(lambda: states() == dict.fromkeys(GROUPS, ("deadLetter", KEPT)), 30, "where tells why they are dead letters")
-assert crocket("where order-17 -t orders").stdout.count(f"last failure: {KEPT}\n") == 3
+assert crocket("where order-17 -t orders").stdout.count(f"  {KEPT}\n") == 3
 for name in GROUPS:
     until(lambda name=name: bool(client.brokers(f"%DLQ%{name}")), 30, "the dead letters have a route")
     assert f"failure=[{KEPT}]  a lamp" in crocket(f"tail %DLQ%{name} --from-beginning --end").stdout

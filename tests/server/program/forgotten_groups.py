@@ -55,7 +55,7 @@ with contextlib.closing(Remoting(os.environ["NAMESRV_ADDR"])) as member:
     crocket("admin updateBrokerConfig -c DefaultCluster -k fileReservedTime -v 0")
     until(lambda: 900000 < printed("group billing")["overdueBytes"] < 950000, 60, "billing holds 90 messages")
     until(lambda: holders() == {"billing", "cache-v2-live1", *PODS}, 60, "groups shows them")
-    says(r"^Overdue bytes of billing: 9\d{5}$", "groups")
+    says(r"^billing .* 9\d{5}$", "groups")
     assert re.search(r"OVERDUE(.|\n)*billing.* \d+ KiB", screen("groups", columns=140))
     assert 900000 < console("group?name=billing")["overdueBytes"] < 950000
     assert 600000 < metric("crocket_consumer_overdue_bytes", '"billing".*"orders"') < 630000

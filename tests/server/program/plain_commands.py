@@ -97,7 +97,7 @@ def topics(brokers):
     assert result(create) == "changed"
     assert crocket("admin updateOrderConf -t orders -m get").stdout.count(":4") == brokers
 
-    assert "Retention: 30d\nOrdered: yes\n" in crocket("topic orders").stdout
+    assert re.search(r"(?s)  retention +30d\n.*  ordered +yes\n", crocket("topic orders").stdout)
     refused("pause topic orders", 1, "crocket pause user")
     warns("set topic orders --queues 5 --dry-run", "keys move")
     warns("set topic orders --queues 4 --retention 31d --dry-run", None)
@@ -134,7 +134,7 @@ def groups():
     refused("create group billing --retries 6", 1, "crocket set group billing")
     assert result("pause group billing") == "paused"
     assert "is paused" in crocket(create).stdout
-    assert "Rate limit of billing: 100/s\nPaused: billing" in crocket("groups").stdout
+    assert re.search(r"^billing .* 100/s +true ", crocket("groups").stdout, re.M)
     crocket("set group billing --window 64 --handover calm --handover-limit 1m")
     limits = {"consume.rate": "100/s", "consume.window": "64", "handover": "calm", "handover.limit": "60"}
     bound = {"retry.bound.times": "5", "retry.bound.delays": "1000/20000"}
@@ -254,9 +254,9 @@ def retention_without_delete():
     assert "consumed or not" in crocket("set topic kept --retention 3d", env=operator).stderr
     refused("set topic kept --retention 90m", 1, "", env=operator)
     refused("set topic kept --retention 1h", 1, "the permission Delete", env=operator)
-    assert "Retention:" not in crocket("topic kept").stdout
+    assert not re.search(r"retention +1h", crocket("topic kept").stdout)
     assert "1 (only for tiered storage) -> 1" in crocket("set topic kept --retention 1h").stdout
-    assert "Retention: 1h" in crocket("topic kept").stdout
+    assert re.search(r"retention +1h", crocket("topic kept").stdout)
 
 
 def without_trash():

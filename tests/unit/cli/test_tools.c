@@ -213,7 +213,7 @@ static void lines_are_sent_and_followed(void **state)
     assert_int_equal(exit_code, 0);
     has(run(cmd_topic, "topic hello --json"),
         "\"inWork\":0,\"expired\":0,\"groupRetries\":0,\"groupDeadLetters\":0,\"discarded\":0}");
-    has(run(cmd_topic, "topic hello"), "* of the group in all its topics\n");
+    has(run(cmd_topic, "topic hello"), "* of the group in all its topics: retries");
     char straight[128];
     snprintf(straight, sizeof straight, "send straight --address %s -n 127.0.0.1:1 -m x --queue 2", broker);
     has(run(cmd_send, straight), "SEND_OK  -:2:0");
