@@ -341,10 +341,10 @@ int cmd_send(int argc, char **argv)
              rmq_init_tool(&s.client, args_get(&args, "namesrvAddr"), TIMEOUT_MS, &err) ||
              read_message(&s, &args, &err) || args_i64(&args, "queue", 0, INT32_MAX, &s.queue, &err) ||
              sender_find_queues(&s, &err) || send_all(&input, &err);
-    /* The broker's refusal does not have the name, and scripts know the exit code 1 for it. */
+    /* The broker's refusal does not say what is wrong with the name. */
     const bool is_refused = rc && (rmq_failure_of(&err) == RMQ_REFUSED || rmq_failure_of(&err) == RMQ_FORBIDDEN);
-    if (is_refused && cmd_check_name(str_from(s.topic), &err))
-        err.code = EINVAL;
+    if (is_refused)
+        (void)cmd_check_name(str_from(s.topic), &err);
     if (rc)
         rc = cmd_fail(&err);
     if (rc && s.sent)

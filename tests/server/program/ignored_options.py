@@ -46,6 +46,7 @@ check(0, "warning: only the last --tag", "send tagged -m x --tag default --tag o
 assert "override" in crocket("tail tagged --from-beginning --end --tag default --tag override").stdout
 for tag in "ab":
     crocket(f"send tagged -m {tag} --tag {tag}")
-got = crocket("consume tagged -g both --tag * --tag a --tag b --count 2 --timeout 60s").stdout
+got = crocket("consume tagged -g both --tag a --tag b --count 2 --timeout 60s").stdout
 assert sorted(line.split()[-1] for line in got.splitlines()) == ["a", "b"], got
+assert "b" in crocket("consume tagged -g all --tag * --tag a --count 3 --timeout 60s").stdout.split()
 assert not os.path.exists("new")

@@ -235,10 +235,12 @@ def deletion_without_a_trash():
 
 
 def odd_resets():
-    """Released command lines, so they warn."""
+    command("reset group base --topic orders --to start")
     assert "not an offset" in command("reset group base --topic orders --to 5")[1]
     assert printed("group base")["lag"] == 1
     assert "in the future" in command("reset group base --topic orders --to 2099-01-01")[1]
+    assert printed("group base")["lag"] == 1
+    command("reset group base --topic orders --to end")
     assert printed("group base")["lag"] == 0
     assert "write start, end" in command("reset group base --topic orders --to earliest")[1]
     assert "crocket create group" in command("reset group nobody --topic orders --to start")[1]
