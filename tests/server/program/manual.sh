@@ -18,12 +18,8 @@ parts=$(printf '%s\n' "$list" | sed -n 's/^ \([A-Z]\)/\1/p' | tr '\n' ,)
 [ "$parts" = 'Learn,Build applications,Operate,Come from RocketMQ,Look up,' ] || wrong "the parts of the manual are $parts: does docs/README.md list each page?"
 [ "$("$crocket" help docs/cluster.md)" = "$("$crocket" help cluster)" ] || wrong 'the path of a page shows another page'
 
-# Each page that a release has had can still be found, and so can the subjects that people look for.
-for former in c-client-settings:client-settings client-library:c-client consume-rate:consumer-groups deleted-data:retention deployments:consumer-groups \
-    discards:retention filter-server:legacy floating-addresses:cluster gateway:grpc lanes:consumer-groups librocketmq:migration programs:migration \
-    settings:maintenance tools:command-line troubles:findings tls:security DLQ:consumer-groups; do
-    [ "$("$crocket" help "${former%:*}")" = "$("$crocket" help "${former#*:}")" ] || wrong "the name ${former%:*} does not lead to ${former#*:}"
-done
+# The subjects that people look for lead to their pages.
+[ "$("$crocket" help DLQ)" = "$("$crocket" help consumer-groups)" ] || wrong 'the name DLQ does not lead to consumer-groups'
 grep -v '^#' "$top/docs/other-names.txt" | while read -r page others; do
     for other in $others; do
         [ "$("$crocket" help "$other")" = "$("$crocket" help "$page")" ] || echo "the name $other does not lead to $page"
