@@ -6,11 +6,13 @@
 All classes can be used by several threads at a time. crocket.aio has the same for asyncio.
 """
 
-from crocket.client import Client, Consumer, Producer, Transaction
+from crocket.base import Client
+from crocket.consumer import Consumer
 from crocket.delivery import Retry
 from crocket.library import Cause, Error, version
 from crocket.message import Message, Queue, Status
 from crocket.produced import SendError
+from crocket.producer import Producer, Transaction
 from crocket.settings import Settings
 from crocket.worker import Worker
 

@@ -22,7 +22,7 @@ from typing import TYPE_CHECKING, Any, cast, overload
 import crocket
 from crocket import callbacks
 from crocket.aio_sends import Sends
-from crocket.base import DEFAULT_QUEUES, milliseconds
+from crocket.base import milliseconds
 from crocket.callbacks import LATER, PENDING, UNKNOWN
 from crocket.delivery import ACKNOWLEDGED, CANCELLED, LEFT_S, UNSEEN, Result, failure_of_handler
 from crocket.library import Error, fast, lib
@@ -83,7 +83,7 @@ class Client:
         """Find the first message stored at that time (ms since 1970) or later; BEGIN and END work too."""
         return await asyncio.to_thread(self._sync.find_offset, queue, time_ms)
 
-    async def create_topic(self, topic: str, queues: int = DEFAULT_QUEUES, attributes: str = "") -> None:
+    async def create_topic(self, topic: str, queues: int = 0, attributes: str = "") -> None:
         """Create it on all brokers. One that exists keeps all that is not named, as in crocket."""
         await asyncio.to_thread(self._sync.create_topic, topic, queues, attributes)
 

@@ -12,12 +12,12 @@ import json
 import os
 import threading
 import weakref
-from contextlib import ExitStack, suppress
+from contextlib import ExitStack
 from numbers import Number
 from typing import TYPE_CHECKING, Any, overload
 
 from crocket import callbacks, green, logs, uncollected
-from crocket.library import WHY_SLOW, Cause, Error, Handle, c_text, expect, lib, real_number, version, whole_number
+from crocket.library import WHY_SLOW, Cause, Error, Handle, c_text, expect, lib, real_number, whole_number
 from crocket.message import Queue, queue_handle, queue_of
 
 if TYPE_CHECKING:
@@ -73,13 +73,6 @@ def milliseconds(timeout: float) -> int:
     return round(min(timeout * 1000, 2**62))
 
 
-class _NotNamed(int):
-    """A default that can be told from the same number given by the caller."""
-
-
-DEFAULT_QUEUES = _NotNamed(8)
-
-
 class Client:
     """Settings, and questions about topics. Producers and consumers are clients too."""
 
@@ -96,8 +89,7 @@ class Client:
         if WHY_SLOW:
             logs.log.info("crocket is several times slower without its extension, and %s", WHY_SLOW)
         self._client = self._own(lib.crocket_client_new(), lib.crocket_client_free)
-        with suppress(Error):  # a system's library may be older than this setting
-            self._client.call(lib.crocket_set, b"language", b"Python")
+        self._client.call(lib.crocket_set, b"language", b"Python")
         for name, value in settings.items():
             if value is not None:
                 key = name.replace("_", ".") if name.startswith("tls_") else name
@@ -177,14 +169,12 @@ class Client:
         """Find the first message stored at that time (ms since 1970) or later; BEGIN and END work too."""
         return int(self._client.call(lib.crocket_find_offset, queue_handle(queue), time_ms))
 
-    def create_topic(self, topic: str, queues: int = DEFAULT_QUEUES, attributes: str = "") -> None:
+    def create_topic(self, topic: str, queues: int = 0, attributes: str = "") -> None:
         """Create it on all brokers, by default with 8 queues on each. attributes: "+message.type=FIFO".
 
         One that exists keeps all that is not named. Where `queues` would hide a queue or move an ordered topic's keys,
         this leaves their number and warns.
         """
-        if queues is DEFAULT_QUEUES and not version().startswith(("0.1.", "0.2.", "0.3.")):  # the library may be older
-            queues = 0
         self._client.call(lib.crocket_create_topic, c_text(topic, "topic"), queues, c_text(attributes) or None)
 
     def delete_topic(self, topic: str) -> None:

@@ -252,8 +252,8 @@ def _load(library: ctypes.CDLL) -> Any:
     ):
         parameters = [] if text == "void" else re.split(r",\s*", text)
         function = getattr(library, name, None)
-        if function is None:  # a system's library may be older than this header
-            continue
+        if function is None:
+            raise ImportError(f"the installed libcrocket lacks {name}: install the one of this package's release")
         function.restype = _type(result)
         function.argtypes = [_type(parameter) for parameter in parameters]
         can_fail = bool(parameters) and parameters[-1].endswith("**err")

@@ -18,8 +18,8 @@ if TYPE_CHECKING:
     from collections.abc import Callable
 
 _LOCKED = 0  # PyGILState_LOCKED: the thread had the GIL already
-# Only CPython has these states, and a system's library may be older.
-_CAN_KEEP = hasattr(getattr(ctypes, "pythonapi", None), "PyGILState_Ensure") and hasattr(lib, "crocket_at_thread_end")
+# Only CPython has these states.
+_CAN_KEEP = hasattr(getattr(ctypes, "pythonapi", None), "PyGILState_Ensure")
 
 
 def _function(name: str, *types: Any) -> Any:

@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING, Any, overload
 
 from crocket.consumer import Consumer
 from crocket.delivery import UNSEEN
-from crocket.library import Cause, Error, expect, lib
+from crocket.library import Error, expect, lib
 
 if TYPE_CHECKING:
     from typing import Unpack
@@ -59,8 +59,6 @@ class Worker(Consumer):
     def __init__(self, group: str, *topics: str, at_once: int = 1, **settings: Any) -> None:
         """Make a worker that has up to at_once messages at a time, in handlers or from poll()."""
         expect_at_once(at_once)
-        if not hasattr(lib, "crocket_set_at_once"):
-            raise Error("a Worker needs a newer libcrocket: install the one of this package's release", Cause.INVALID)
         sizes = {
             "consumeThreadMax": min(at_once, THREADS_MAX),
             "popThresholdForQueue": min(at_once + PREFETCH, THRESHOLD_MAX),

@@ -21,9 +21,9 @@ from harness.machines import run
 from . import Build, Check
 
 INSTALLED = ("python", "include", "bin", "packaging", "CMakeLists.txt")  # the last has the package's version
-# For races in the release's tests: files that check nothing are taken from this tree, and in others one text replaces another.
+# For races in the release's tests, and for undocumented names that they use: files that check nothing are taken from this tree, and in others one text replaces another.
 FIXED: tuple[str, ...] = ()
-EDITED: dict[str, tuple[str, str]] = {}
+EDITED: dict[str, tuple[str, str]] = {"tests/e2e/clib/python/suite.py": ("crocket.client.Setting", "Any")}
 PASSED_ON = ("CROCKET_E2E_PORT_BASE", "CROCKET_CRASH_LOG")
 RESULT = re.compile(r"^(pass|FAIL)  (.*?)(?:  \((.*)\))?$((?:\n      \| .*)*)", re.M)
 FAILED_TEST = re.compile(r"^(?:FAILED|ERROR) \S+?::(.+?)(?: - .*)?$|^(?:FAIL|ERROR): (\w+) ", re.M)  # of pytest, of unittest

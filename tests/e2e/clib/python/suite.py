@@ -31,7 +31,7 @@ class Cases(unittest.TestCase):
         self.producer = crocket.Producer()
         self.addCleanup(self.producer.close)
 
-    def consume(self, handler: Callable[[Message], Any], **settings: crocket.client.Setting) -> crocket.Consumer:
+    def consume(self, handler: Callable[[Message], Any], **settings: Any) -> crocket.Consumer:
         consumer = crocket.Consumer(self.group, self.topic, **settings)
         self.addCleanup(consumer.close)
         consumer.consume(handler)
