@@ -49,15 +49,11 @@ data:
   is-started: |
     #!/bin/sh
     # Startup probe. A rolling update stops the next pod only when this one is in sync, and its name server knows the masters.
-    crocket health -q --ready -n localhost:9876 && exit
-    # Exit code 2: an upgrade has given this file to a pod of 0.3.0, which lacks the option.
-    [ $? = 2 ] && exec crocket health -q -n localhost:9876
+    exec crocket health -q --ready -n localhost:9876
   before-stop: |
     #!/bin/sh
     # Runs before Kubernetes stops this pod: other machines become masters, and clients get the time to learn it.
-    timeout 140 crocket admin switchMaster -m "$HOSTNAME" && exit
-    # Exit code 2: an upgrade has given this file to a pod of 0.3.0, which lacks the option.
-    [ $? = 2 ] && timeout 20 crocket admin switchMaster -b "broker-$(echo abcde | cut -c $((${HOSTNAME##*-} + 1)))" && sleep 35
+    exec timeout 140 crocket admin switchMaster -m "$HOSTNAME"
 
 ---
 # The names of the machines. They need each other before they are ready.
@@ -156,7 +152,7 @@ spec:
         crocket/cluster: "rocketmq"
         crocket/trusted: "true"
       annotations:
-        checksum/config: 09fa21b0c9c4329852989fc1b4f355289c90077f42b699a262d72f7a5d113104
+        checksum/config: 982f00f29f40cf0ce91ffed300b55dfc9c052e7354185d4733bf51ca21430480
         kubectl.kubernetes.io/default-container: crocket
     spec:
       automountServiceAccountToken: false
@@ -202,7 +198,7 @@ spec:
             - |
               [ ! -e /etc/crocket/.copied ] || exit 0
               cd /etc/crocket-newest
-              for file in * next.*; do [ ! -e "$file" ] || cp "$file" "/etc/crocket/${file#next.}"; done
+              cp -- * /etc/crocket/
               sync /etc/crocket/*
               : >/etc/crocket/.copied
           resources: {"requests":{"cpu":"500m","memory":"1Gi"}}

@@ -49,10 +49,6 @@ if [ -d /run/systemd/system ]; then
         echo 'crocket: a service did not start again, see: systemctl status "crocket*"' >&2
 fi
 
-# Release 1 let everybody read the configuration. As its owner, in whose folder links could lead root to other files.
-%triggerpostun -- crocket < 0.1.0-2
-setpriv --reuid=crocket --regid=crocket --clear-groups chmod -f o= /etc/crocket/broker.conf /etc/crocket/namesrv.conf || :
-
 %files
 %defattr(-,root,root)
 # "crocket admin updateBrokerConfig" writes there. The files may have passwords.

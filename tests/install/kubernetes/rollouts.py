@@ -13,8 +13,7 @@ ROUTES_S = 30  # how long clients keep their routes
 
 
 def files():
-    """Without those for its successor, which a pod of 0.4.0 sees but does not read."""
-    return execute("sh -c 'sha256sum /etc/crocket/* | grep -vF /next.'", LAST).stdout
+    return execute("sh -c 'sha256sum /etc/crocket/*'", LAST).stdout
 
 
 def replace_from(number):

@@ -90,7 +90,7 @@ an_example_runs() {
 }
 
 configuration_is_private() { inside stat -c '%U %a' /etc/crocket/broker.conf | grep -x 'crocket 640'; }
-# After an upgrade from version 0.1.0, whose file was edited, and everybody could read it.
+# After an upgrade from a version whose file was edited.
 edit_configuration() { echo brokerIP1=192.0.2.7 >>"$system/etc/crocket/broker.conf"; }
 configuration_is_kept() { grep -x brokerIP1=192.0.2.7 "$system/etc/crocket/broker.conf" && configuration_is_private; }
 
@@ -101,13 +101,13 @@ apt_source() {
     mkdir -p "$system/etc/apt/keyrings" && cp "$folder/crocket.asc" "$system/etc/apt/keyrings/"
 }
 
-# What dpkg saw of version 0.1.0: no revision, and configuration files with another text than now.
+# A stand-in for the previous release, whose configuration files have another text than now.
 old_deb() {
     old=$system/old
     mkdir -p "$old/DEBIAN" "$old/etc/crocket"
     for file in /etc/crocket/broker.conf /etc/crocket/namesrv.conf; do echo '# Keys' >"$old$file" && echo $file; done >"$old/DEBIAN/conffiles"
-    printf 'Package: crocket\nVersion: 0.1.0\nArchitecture: %s\nMaintainer: Crocket\nDescription: Message broker\n' "$(dpkg --print-architecture)" >"$old/DEBIAN/control"
-    printf '#!/bin/sh\nchown crocket: /etc/crocket /etc/crocket/*.conf\n' >"$old/DEBIAN/postinst"
+    printf 'Package: crocket\nVersion: 0.6.0\nArchitecture: %s\nMaintainer: Crocket\nDescription: Message broker\n' "$(dpkg --print-architecture)" >"$old/DEBIAN/control"
+    printf '#!/bin/sh\nchown crocket: /etc/crocket /etc/crocket/*.conf\nchmod 640 /etc/crocket/*.conf\n' >"$old/DEBIAN/postinst"
     chmod 755 "$old/DEBIAN/postinst"
     inside dpkg-deb --build /old && inside dpkg -i /old.deb && edit_configuration && inside apt-mark hold crocket
 }
@@ -140,10 +140,10 @@ upgrade_by_file() {
 }
 
 upgrade_by_apt() {
-    check 'apt: version 0.1.0 is installed, and held' old_deb
+    check 'apt: version 0.6.0 is installed, and held' old_deb
     broken_systemd
     check 'apt: an upgrade of the system leaves it alone' apt upgrade
-    check 'apt: it is still there' deb_is 'hold ok installed 0.1.0$'
+    check 'apt: it is still there' deb_is 'hold ok installed 0.6.0$'
     new=$(dpkg-deb -f "$folder"/crocket_*_"$(dpkg --print-architecture)".deb Version)
     check 'apt: an upgrade fails if the repository lacks the version' fails_with 'not found' upgrade_one_machine apt-get 99
     echo 'deb file:/archived stable main' >>"$system/etc/apt/sources.list"
@@ -182,7 +182,7 @@ old_rpm() {
 %global debug_package %{nil}
 %global __os_install_post %{nil}
 Name: crocket
-Version: 0.1.0
+Version: 0.6.0
 Release: 1
 Summary: Message broker
 License: Apache-2.0
@@ -192,7 +192,7 @@ Message broker
 mkdir -p %{buildroot}/etc/crocket
 echo '# Keys' >%{buildroot}/etc/crocket/broker.conf
 %files
-%attr(644,crocket,crocket) %config(noreplace) /etc/crocket/broker.conf
+%attr(640,crocket,crocket) %config(noreplace) /etc/crocket/broker.conf
 END
     rpmbuild -bb --quiet --target "$(uname -m)-linux" --define "_topdir $dir/rpm" --define "_rpmdir $dir" --define '_build_name_fmt old.rpm' "$dir/old.spec" &&
         rpm --root "$system" -i --nodeps "$dir/old.rpm" && edit_configuration
@@ -200,7 +200,7 @@ END
 rpm_is_new() { [ "$(rpm --root "$system" -q crocket)" = "$(rpm -qp "$package")" ]; }
 
 upgrade_by_rpm() {
-    check 'rpm: version 0.1.0-1 is installed' old_rpm
+    check 'rpm: version 0.6.0-1 is installed' old_rpm
     check 'rpm: upgrades it' rpm --root "$system" -U --nodeps "$package"
     check 'rpm: only the new version is there' rpm_is_new
     check 'rpm: the configuration is kept, and private' configuration_is_kept

@@ -24,7 +24,6 @@ def send_from_outside():
 
 def test():
     install("--wait", f"{os.environ['CROCKET_RELEASE']}/{CHART}", "crocket:released", open_to="")
-    # Pods of 0.4.0 are ready before they have brokers.
     until(lambda: len(masters()) == len(MACHINES) and doctor().returncode == 0, 120, "the released cluster is well", 3)
     load = Load([Client("java5"), Client("go-sdk")])
     execute(f"crocket create user {USER} --secret {SECRET} --topic '*' --group '*'")
