@@ -2,12 +2,11 @@
 # A cluster becomes one whose servers sign with a nonce, machine by machine, while a producer sends. Prints what went wrong; exit code 77: not
 # possible here. Used by parts/machines.sh.
 #
-#   signing.sh CROCKET          users are turned on, also for a proxy; in the end the secret and the name of the servers' user change
-#   signing.sh CROCKET OLDER    a cluster with users is upgraded from this executable, and goes back in the end
+#   signing.sh CROCKET    users are turned on, also for a proxy; in the end the secret and the name of the servers' user change
 HOSTS_NEED=python3
 . "$(dirname "$0")/hosts.sh"
 set -u +m
-crocket=$(realpath "$1") older=${2:+$(realpath "$2")}
+crocket=$(realpath "$1")
 dir=$(mktemp -d)
 finish() {
     exec 2>/dev/null
@@ -95,7 +94,7 @@ host_add 4 # no member
 for i in 1 2 3; do
     host_add $i
     mkdir "$dir/$i"
-    start $i "${older:-$crocket}" "${older:+$users}"
+    start $i "$crocket" ""
 done
 await 120 is_whole
 once "$crocket" admin updateTopic -c DefaultCluster -t orders
@@ -135,19 +134,17 @@ proxy() {
     echo $! >"$dir/5/pid"
 }
 sdk() { PYTHONPATH=$hosts_tests on 5 python3 -B -m server.tenants.sdk_sender "$@"; }
-if [ -z "$older" ]; then
-    host_add 5
-    mkdir "$dir/5"
-    once on 1 "$crocket" admin createUser -c DefaultCluster -u sdk -p sdk-has-a-long-one
-    once on 1 "$crocket" admin createAcl -c DefaultCluster -s User:sdk -r Topic:orders -a Pub -d Allow
-    proxy ''
-    await 30 sdk sdk
-    once on 1 "$crocket" admin createUser -c DefaultCluster -u inner -p secret -t Super
-    proxy inner
-    await 30 sdk sdk
-    sdk sdk "$dir/enough" >"$dir/sdk" 2>&1 &
-    sender=$!
-fi
+host_add 5
+mkdir "$dir/5"
+once on 1 "$crocket" admin createUser -c DefaultCluster -u sdk -p sdk-has-a-long-one
+once on 1 "$crocket" admin createAcl -c DefaultCluster -s User:sdk -r Topic:orders -a Pub -d Allow
+proxy ''
+await 30 sdk sdk
+once on 1 "$crocket" admin createUser -c DefaultCluster -u inner -p secret -t Super
+proxy inner
+await 30 sdk sdk
+sdk sdk "$dir/enough" >"$dir/sdk" 2>&1 &
+sender=$!
 
 begin_sending forward
 restart 1 "$crocket"
@@ -159,13 +156,11 @@ greeted 4 1 && fail 'a stranger may copy the log'
 restart 2 "$crocket"
 restart 3 "$crocket"
 end_sending forward
-if [ -z "$older" ]; then
-    wait "$sender" || fail "a send through the proxy failed: $(cat "$dir/sdk")"
-    cat "$dir/sdk"
-    sdk stranger >"$dir/seen" 2>&1 && fail 'the proxy serves a stranger'
-    stop 5 TERM
-    rm "$dir/5/pid"
-fi
+wait "$sender" || fail "a send through the proxy failed: $(cat "$dir/sdk")"
+cat "$dir/sdk"
+sdk stranger >"$dir/seen" 2>&1 && fail 'the proxy serves a stranger'
+stop 5 TERM
+rm "$dir/5/pid"
 await 120 is_not_told 'sign without a nonce'
 
 await 30 take_master 1 operator
@@ -184,13 +179,6 @@ await 120 copies 1
 await 120 is_whole
 await 60 take_master 1 operator
 await 60 on 1 "$crocket" admin cleanGoneBrokers
-
-if [ -n "$older" ]; then
-    begin_sending back
-    for i in 2 3 1; do restart $i "$older"; done
-    end_sending back
-    exit
-fi
 
 # One machine gets a new secret while all are down. It forms a majority with one that has never heard of it.
 for i in 1 2 3; do stop $i KILL; done

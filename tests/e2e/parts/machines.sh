@@ -122,10 +122,10 @@ machines_rotate() {
     esac
 }
 
-# Users are turned on, or a cluster of release 0.1.0, which signs without a nonce, is upgraded, one machine after the other.
+# Users are turned on, one machine after the other.
 machines_sign() {
-    local out=$E2E_WORK/machines/signing name="machines: servers begin to sign with a nonce${1:+, after an upgrade}"
-    "$E2E_DIR/signing.sh" "$CROCKET" "$@" >"$out" 2>&1
+    local out=$E2E_WORK/machines/signing name="machines: servers begin to sign with a nonce"
+    "$E2E_DIR/signing.sh" "$CROCKET" >"$out" 2>&1
     case $? in
     0) pass "$name" "$(tail -n 1 "$out")" ;;
     77) skip "$name" 'it needs root, network namespaces and ip' ;;
@@ -144,9 +144,6 @@ part_machines() {
         machines_with_users
         machines_rotate
         machines_sign
-        if [ -n "${CROCKET_0_1_0:-}" ]; then machines_sign "$CROCKET_0_1_0"; else
-            skip 'machines: servers begin to sign with a nonce, after an upgrade' 'no released executable in CROCKET_0_1_0'
-        fi
     fi
 }
 

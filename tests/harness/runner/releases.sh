@@ -51,12 +51,5 @@ export_release() { [ -n "$(printenv "$1")" ] || { want_release "$(released_commi
 
 want_older_release() { export_release CROCKET_OLDER; }
 
-# want_releases FILE...: those whose variables stand in these tests, such as CROCKET_0_3_0. Without its release a test skips.
-want_releases() {
-    for variable in $(cat /dev/null "$@" | grep -oE 'CROCKET_(OLDER|[0-9]+_[0-9]+_[0-9]+)' | sort -u); do
-        case $variable in
-        CROCKET_OLDER) want_older_release ;;
-        *) export_release "$variable" "$(say "${variable#CROCKET_}" | tr _ .)" ;;
-        esac || say "$no_release"
-    done
-}
+# want_releases FILE...: the newest release, if one of these tests names its variable. Without it such a test skips.
+want_releases() { ! cat /dev/null "$@" | grep -q CROCKET_OLDER || want_older_release || say "$no_release"; }

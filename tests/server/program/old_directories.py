@@ -12,8 +12,10 @@ from server.program.support import archives
 
 KIND = sys.argv[1]
 ROWS = (Path(__file__).parents[2] / "releases/commits.txt").read_text().splitlines()
+RELEASED = {row.split()[1] for row in ROWS if row[:1].isalnum()}
+ARCHIVED = {path.name.partition("-")[0] for path in archives.FOLDER.glob("*.tar.xz")}
 
-for version in sorted({row.split()[1] for row in ROWS if row[:1].isalnum()} - {"0.1.0"}):
+for version in sorted(RELEASED | ARCHIVED):
     print(version, flush=True)
     run("tar", "-xJf", str(archives.FOLDER / f"{version}-{KIND}.tar.xz"), seconds=120)
     client = archives.start(KIND, transactionCheckInterval=200)

@@ -13,10 +13,6 @@
 # test regions_many, patient: many
 # Offsets in readable copies: rewinds, several switches, both ways.
 # test regions_offsets: copy_offsets both_ways
-# What waits in release 0.1.0 is passed on when it is due, and the audit says so.
-# test regions_older, patient: older
-# Consumers that ask the standby's name server get their retries while a broker has release 0.1.0.
-# test regions_older_retries, patient: older_home older_standby
 # After a planned switch the old home can be turned off at once: all that has waited there is in the new one.
 # test regions_planned: planned dead_letters_read dead_letters_resent retry_finished_elsewhere forwarded_half_returns twin_transactions
 # Recalls are held during the pause of a switch.
@@ -45,7 +41,7 @@ from harness.machines import suspend, until
 from harness.protocols import Refused, frames, now_ms, patiently
 from harness.protocols.grpc import Grpc
 from harness.protocols.remoting import ACK, COMMIT, HALF, HEARTBEAT, NOT_FOUND, POLLING_TIMEOUT, POP, PULL, RECALL, SEND, Broker, Remoting
-from harness.servers import CROCKET, crocket, output, printed, release, servers
+from harness.servers import CROCKET, crocket, output, printed, servers
 
 ALL_OFFSETS, TOPIC_CONFIG, ALL_GROUPS, ALL_MODES, FORBIDDEN, MAX_OFFSET, NO_TOPIC = 43, 351, 201, 402, 353, 30, 17
 DUE_QUEUE, MIRROR_LAGS, CHANGE_INVISIBLE = 65535, 7700015, 200053
@@ -61,8 +57,8 @@ KEYS = dict(
 )
 
 
-def start(name, command, keys, program=CROCKET):
-    servers.start(name, f"{command} --data {name}", program=program, **keys)
+def start(name, command, keys):
+    servers.start(name, f"{command} --data {name}", **keys)
 
 
 class Region(Remoting):
@@ -74,13 +70,8 @@ class Region(Remoting):
         self.broker = Broker(name, f"{ip}:10911", 1, True)
         self.start()
 
-    def start(self, program=CROCKET, **keys):
-        start(self.name, f"server --listen {self.ip} --advertise {self.ip} --remoting-port -1", KEYS | dict(brokerName=self.name) | keys, program)
-
-    def start_empty(self, program):
-        self.end(signal.SIGTERM)
-        shutil.rmtree(self.name)
-        self.start(program)
+    def start(self, **keys):
+        start(self.name, f"server --listen {self.ip} --advertise {self.ip} --remoting-port -1", KEYS | dict(brokerName=self.name) | keys)
 
     def end(self, how=signal.SIGKILL):
         end(self.name, how)
@@ -336,61 +327,9 @@ def many(east, west):
     gets(lambda: [message.body for _ in range(40) for message in west.consume("orders", "readers")], wanted, "timed messages", then_s=4)
 
 
-def older(east, west):
-    """What waits in release 0.1.0 is passed on when it is due, also if that is upgraded meanwhile."""
-    east.start_empty(release("CROCKET_0_1_0"))
-    east.create("orders")
-    mirror()
-    east.send("orders", "failing")
-    east.send_back(next(iter(list(east.consume("orders", "readers")))), "readers", 1)
-    east.send("orders", "soon", at_ms=now_ms() + 4000)
-    east.send("orders", "after the upgrade", at_ms=now_ms() + 30000)
-    assert [finding["check"] for finding in status()["findings"]] == ["delayed"]
-    assert "stay in the former primary region until they are due" in west.switch()
-    assert status()["topics"][0]["waitingInFormerHome"] >= 2
-    gets(reader(west, "orders"), ["soon"], "a timed message")
-    gets(lambda: bodies(west.retries("orders", "readers")), ["failing"], "a retry")
-    east.end(signal.SIGTERM)
-    east.start()
-    until(lambda: is_calm() and not status()["findings"], 30, "the rest is handed over")
-    gets(reader(west, "orders"), ["after the upgrade"], "a timed message", then_s=4)
-
-
-def retries_with_older(east, west):
-    """Consumers that ask the standby's name server get their retries, and others keep theirs."""
-    east.create("orders")
-    east.send_all("orders", "a", "b")
-    failed = {group: list(east.consume("orders", group)) for group in ("far", "near")}
-    mirror()
-    for region, group in (east, "far"), (west, "far"), (east, "near"):
-        region.greet(group, "orders", f"%RETRY%{group}")
-    for group, messages in failed.items():
-        east.send_back(messages[0], group, 1)
-    gets(lambda: bodies(west.retries("orders", "far")), ["a"], "a retry")
-    east.send_back(failed["far"][1], "far", 1)
-    until(lambda: west.end_of("%RETRY%far", 0) == 2, 30, "the next retry")
-    assert bodies(east.retries("orders", "near")) == ["a"]
-    west.close()
-    gets(lambda: bodies(east.retries("orders", "far")), ["b"], "a retry whose consumers have left the standby")
-
-
-def older_home(east, west):
-    east.start_empty(release("CROCKET_0_1_0"))
-    retries_with_older(east, west)
-
-
-def older_standby(east, west):
-    """Its name server is upgraded first."""
-    west.end()
-    shutil.rmtree("west")
-    start("names", f"namesrv --listen {west.ip}", {})
-    west_broker(west, "west", west.ip, program=release("CROCKET_0_1_0"))
-    retries_with_older(east, west)
-
-
-def west_broker(west, name, ip, program=CROCKET, **keys):
+def west_broker(west, name, ip, **keys):
     command = f"broker -n {west.names} --listen {ip} --advertise {ip} --remoting-port -1 --console-port -1"
-    start(name, command, KEYS | dict(brokerName="west", brokerIP2=ip) | keys, program)
+    start(name, command, KEYS | dict(brokerName="west", brokerIP2=ip) | keys)
     until(lambda: f"{ip}:10911" in west.admin("clusterList"), 20, f"{name} is registered")
 
 
