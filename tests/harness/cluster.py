@@ -60,7 +60,6 @@ class Setup(NamedTuple):
     ] = {}  # number of each machine: its command, such as "broker --set brokerRole=SLAVE"; none: three machines with --peers
     spare: tuple[int, ...] = ()  # machines whose server only the kind starts
     viewer: int = 3  # the machine whose console is asked: one without a fault
-    new_settings: tuple[str, ...] = ()  # of brokers, with keys that release 0.1.0 does not know
 
 
 @functools.cache
@@ -92,15 +91,10 @@ class Machine(Host):
         """Runs a command that servers accept only from their own machine or cluster."""
         return self.run(self.cluster.crocket, "admin", *command, *self.cluster.options, env=self.cluster.environment).stdout
 
-    def is_0_1_0(self) -> bool:
-        """Whether it has that release, which lacks features that all later ones have to keep over an upgrade and back."""
-        return self.crocket != self.cluster.crocket and version_of(self.crocket) == "0.1.0"
-
     def start(self, *options: str) -> None:
         role = self.cluster.setup.roles.get(self.number)
         command = [self.crocket, *(role.split() if role else ("server", "--peers", self.peers)), "--data", self.data, *options]
-        new_settings = () if self.is_0_1_0() else self.cluster.setup.new_settings
-        for setting in (*SETTINGS, *self.cluster.setup.settings, *new_settings, *self.settings):
+        for setting in (*SETTINGS, *self.cluster.setup.settings, *self.settings):
             command += ["--set", setting]
         environment = {**os.environ, "LD_PRELOAD": self.cluster.clock_library, "CLUSTER_CLOCK": self.clock}
         with open(self.log, "ab") as log:

@@ -61,7 +61,7 @@ class Trial:
         extra = tuple(setting.format(folder) for operation in operations for setting in operation.settings)
         setup = topology.setup._replace(settings=SMALL_FILES + extra)
         if not options.defaults:
-            setup = setup._replace(settings=SETTINGS + setup.settings, new_settings=(WITH_HTTP,))
+            setup = setup._replace(settings=(*SETTINGS, *setup.settings, WITH_HTTP))
         self.cluster = Cluster(options.crocket, options.clock, folder, setup)
         self.cluster.environment["TMPDIR"] = folder
         os.dup2(os.open(f"{folder}/clients.log", os.O_WRONLY | os.O_CREAT | os.O_APPEND), sys.stderr.fileno())  # libcrocket logs there
@@ -98,8 +98,7 @@ class Trial:
     # ---- the run ----
 
     def http_servers(self):
-        """Release 0.1.0 lacks the port: while all machines run it, clients use the proxy."""
-        return [f"{machine.address}:{http_api.PORT}" for machine in self.servers() if not machine.is_0_1_0()] or [PROXY_HTTP]
+        return [f"{machine.address}:{http_api.PORT}" for machine in self.servers()]
 
     def client(self, protocol, kind):
         if protocol in kinds.HTTP:

@@ -46,7 +46,6 @@ def states_of(case, key):
 
 def where(case, is_final):
     ledger, keys = case.ledger, {}
-    coming = COMING | {"unknown"} if case.has_0_1_0() else COMING  # release 0.1.0 does not tell which popped messages are in flight
     for body, promise in ledger.promises.items():
         keys.setdefault(promise.key, []).append((body, promise))
     keys.pop("", None)
@@ -62,7 +61,7 @@ def where(case, is_final):
         elif is_final and case.ends_as != "open":
             agrees = states[case.ends_as] >= promised
         else:
-            agrees = sum(states[state] for state in coming | {case.ends_as} - {"consumed"}) >= promised
+            agrees = sum(states[state] for state in COMING | {case.ends_as} - {"consumed"}) >= promised
         if not agrees:
             return f"of {len(messages)} messages with the key {key}, of which {promised} have to come, it says {dict(states)}"
     return ""

@@ -3,7 +3,6 @@
 import json
 import time
 
-from harness.cluster import version_of
 from harness.protocols import FAILURES, Refused, now_ms, patiently
 from harness.protocols.libraries import LIBRARIES
 
@@ -19,11 +18,6 @@ POPPING = (*GRPC, *HTTP, "java-sdk")  # their consumers always pop
 ALL = (*REMOTING, *GRPC, *HTTP, "libcrocket")
 ALL_BUT_HTTP = tuple(protocol for protocol in ALL if protocol not in HTTP)
 KEEP_THE_LOG = "full_stop", "rolling_restart", "switch_master", "partition", "hang", "all_die", "replace_machines", "rebuild_queues"
-
-
-def is_older(crocket):
-    """Whether it is a release before 0.4.0. Later ones have to keep all kinds over an upgrade and back."""
-    return version_of(crocket) in ("0.1.0", "0.2.0", "0.3.0")
 
 
 class Kind:
@@ -58,15 +52,6 @@ class Kind:
     @classmethod
     def libraries(cls):
         return tuple(library for library in LIBRARIES if library not in cls.without)
-
-    def has_0_1_0(self):
-        return any(machine.is_0_1_0() for machine in self.trial.servers())
-
-    def has_older(self):
-        return any(machine.crocket != self.trial.options.crocket and is_older(machine.crocket) for machine in self.trial.servers())
-
-    def meets_older(self):
-        return any(operation.needs_older for operation in self.trial.operations) and is_older(self.trial.options.older)
 
     def stays_in_its_log(self, *also):
         """Whether its replica group goes on with the same log after each operation, or the operation is one of the given ones."""

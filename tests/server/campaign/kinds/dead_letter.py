@@ -14,7 +14,7 @@ class Case(retry.Case):
     ends_as = "deadLetter"
 
     def begin(self):
-        self.has_reasons = self.protocol in REMOTING and not self.has_older()
+        self.has_reasons = self.protocol in REMOTING
         self.take_all(lambda: self.client.fail(self.topic, self.group, dead=True))
         if self.protocol in HTTP:
             patiently(self.receive_once_more)

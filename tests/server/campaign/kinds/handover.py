@@ -18,7 +18,7 @@ class Case(Kind):
     protocols = REMOTING
     others = "only consumers that pull divide queues, and libcrocket makes the requests of the column remoting"
     without = dict.fromkeys(LIBRARIES, "the end-to-end part `deployment` has those that pull")
-    is_set = must_retire = False
+    must_retire = False
 
     def __init__(self, *arguments):
         super().__init__(*arguments)
@@ -26,8 +26,7 @@ class Case(Kind):
 
     def create_group(self):
         """On all masters: the proxy passes each heartbeat to all of them."""
-        self.is_set = not self.has_0_1_0()
-        attributes = {"+handover": "calm", "+handover.limit": "8"} if self.is_set else {}
+        attributes = {"+handover": "calm", "+handover.limit": "8"}
         for address in self.admin.masters().values():
             self.admin.ask(address, CREATE_GROUP, {}, json.dumps(dict(groupName=self.group, attributes=attributes)).encode())
 
@@ -70,13 +69,11 @@ class Case(Kind):
             raise Refused(f"retireConsumer: {done.stderr} The brokers list {self.lists()}")
 
     def begin(self):
-        if self.is_set:
-            patiently(self.retire_second, 90)
-            self.await_list(self.client)
+        patiently(self.retire_second, 90)
+        self.await_list(self.client)
         super().begin()
-        if self.is_set:
-            patiently(self.take_one)
-            patiently(lambda: self.join(self.third))
+        patiently(self.take_one)
+        patiently(lambda: self.join(self.third))
 
     def take_one(self):
         """Does not commit."""
@@ -94,11 +91,9 @@ class Case(Kind):
         return super().delivered() if all(self.client.id in found for found in self.lists()) else ()
 
     def is_settled(self):
-        if self.must_retire and not self.has_0_1_0() and super().is_settled():
+        if self.must_retire and super().is_settled():
             self.must_retire = False
             try:
-                if not self.is_set:
-                    patiently(self.create_group)
                 patiently(self.retire_second, 60)
             except FAILURES as failure:
                 self.trial.result.fail(f"delivery:{self.kind}:{self.protocol}", "cannot retire", str(failure))

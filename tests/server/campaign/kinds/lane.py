@@ -21,20 +21,14 @@ class Case(Kind):
 
     protocols = (*REMOTING, *GRPC, *HTTP)
     others = "libcrocket makes the requests of the column remoting"
-    has_lane = True
     is_deleted = False
     failed = ()  # the bodies of the canary
 
     def create_group(self):
         super().create_group()
         self.lane, self.canary, self.member = f"{self.group}-lane", f"{self.group}-canary", self.trial.remoting()
-        try:
-            self.set_lane(self.lane, self.homes(), idle_s=PREPARING_S)
-            self.set_lane(self.canary, self.homes(), idle_s=PREPARING_S)
-        except Refused as refusal:  # release 0.1.0
-            if "unsupported key" not in str(refusal):
-                raise
-            self.has_lane = False
+        self.set_lane(self.lane, self.homes(), idle_s=PREPARING_S)
+        self.set_lane(self.canary, self.homes(), idle_s=PREPARING_S)
 
     def set_lane(self, lane, addresses, percent=100, idle_s=IDLE_S):
         rule = {"of": self.group, "property": "KEYS", "value": lane.replace(self.group, self.topic), "idle": idle_s, "percent": percent}
@@ -63,20 +57,18 @@ class Case(Kind):
 
     def begin(self):
         key = f"{self.topic}-lane"
-        if self.has_lane:
-            patiently(lambda: self.open(self.lane, self.take))
-            self.take_all(self.take, who="the lane", seconds=30, key=key)
+        patiently(lambda: self.open(self.lane, self.take))
+        self.take_all(self.take, who="the lane", seconds=30, key=key)
         for body in self.bodies("unread"):
             self.send(body, key=key)
-        if self.has_lane and self.protocol in self.protocols:  # its offset passes them
+        if self.protocol in self.protocols:  # its offset passes them
             patiently(self.collect)
             assert not self.ledger.deliveries, f"the base group gets {sorted(self.ledger.deliveries)} of an open lane"
-        if self.has_lane:
-            patiently(lambda: self.open(self.canary, self.fail))
-            self.failed = self.take_all(self.fail, sort="taken and failed", who="the canary", seconds=30, key=f"{self.topic}-canary")
-            patiently(lambda: self.set_lane(self.lane, self.homes()))
-            patiently(lambda: self.set_lane(self.canary, self.homes()))
-        self.is_deleted = self.protocol.endswith("-proxy") and not self.has_older()  # earlier releases would keep its dead letters
+        patiently(lambda: self.open(self.canary, self.fail))
+        self.failed = self.take_all(self.fail, sort="taken and failed", who="the canary", seconds=30, key=f"{self.topic}-canary")
+        patiently(lambda: self.set_lane(self.lane, self.homes()))
+        patiently(lambda: self.set_lane(self.canary, self.homes()))
+        self.is_deleted = self.protocol.endswith("-proxy")
         if self.is_deleted:
             patiently(self.delete_canary)
         super().begin()
@@ -86,11 +78,10 @@ class Case(Kind):
             self.admin.ask(address, DELETE_GROUP, dict(groupName=self.canary, cleanOffset=True))
 
     def end(self):
-        if self.has_lane and not self.is_deleted and not self.has_0_1_0():
+        if not self.is_deleted:
             patiently(lambda: self.set_lane(self.canary, self.admin.masters().values(), percent=0))
 
     def excuse(self, operation):
-        self.has_messages &= not self.has_0_1_0()
         for body in self.failed if type(operation).__module__.endswith("mirror_switch_forced") else ():  # it takes no dead letters along
             self.ledger.promise(body, Must.NOTHING)
         # If the canary closes while the topic is deleted, its dead letters become those of the base group, as dead_letters says.
@@ -111,8 +102,3 @@ class Case(Kind):
         yield from super().delivered()
         if self.failed:
             yield from self.dead_letters(self.group)
-        if self.failed and self.has_older() and not self.is_deleted:  # earlier releases leave dead letters with their lane
-            yield from self.dead_letters(self.canary)
-        if self.has_lane and self.has_0_1_0():  # there it is an ordinary group, which keeps its messages
-            yield from self.member.retries(self.topic, self.lane)
-            yield from self.member.receive(self.topic, self.lane, INVISIBLE_S)

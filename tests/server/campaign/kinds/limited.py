@@ -13,12 +13,10 @@ POLICY = dict(groupRetryPolicy=dict(type="EXPONENTIAL"), retryPolicyForPulls=Tru
 
 
 class Case(Kind):
-    is_limited = False  # release 0.1.0 refuses the attributes, so after an upgrade they are set
     first_s = None  # when the first message came
 
     def set_group(self, addresses):
-        self.is_limited = not self.has_0_1_0()
-        attributes = {f"+{name}": value for name, value in LIMITS.items() if self.is_limited}
+        attributes = {f"+{name}": value for name, value in LIMITS.items()}
         for address in addresses:
             self.admin.ask(address, CREATE_GROUP, {}, json.dumps(dict(POLICY, groupName=self.group, attributes=attributes)).encode())
 
@@ -37,10 +35,7 @@ class Case(Kind):
                 self.fail("lost", f"the group's settings on {broker.name}: {group}")
 
     def end(self):
-        if not self.is_limited:
-            patiently(lambda: self.set_group(broker.address for broker in self.admin.brokers(self.topic)))
-        if self.is_limited:
-            patiently(self.check_group)
+        patiently(self.check_group)
 
     def collect(self):
         """Only the harness's own consumers get their messages in this call, so that it has their times."""
@@ -49,6 +44,6 @@ class Case(Kind):
         count = len(self.ledger.deliveries)
         if before == 0 and count:
             self.first_s = began_s
-        is_measured = self.is_limited and not self.has_0_1_0() and self.protocol in (*REMOTING, *GRPC, *HTTP)
+        is_measured = self.protocol in (*REMOTING, *GRPC, *HTTP)
         if is_measured and before < count == COUNT and time.monotonic() - self.first_s < COUNT - 2:
             self.fail("early", f"{count} messages in {time.monotonic() - self.first_s:.1f} s, at a limit of 1 a second")

@@ -17,8 +17,7 @@ class Case(Kind):
     has_messages = False
 
     def prepare(self):
-        if not self.meets_older():
-            self.attributes, self.group_settings = "+key.hash=java", dict(retryMaxTimes=3, attributes={"+retry.bound.times": "3"})
+        self.attributes, self.group_settings = "+key.hash=java", dict(retryMaxTimes=3, attributes={"+retry.bound.times": "3"})
         super().prepare()
         for address in self.homes():  # so that the group moves with the topic
             self.admin.ask(address, COMMIT, dict(consumerGroup=self.group, topic=self.topic, queueId=0, commitOffset=0))

@@ -29,19 +29,7 @@ class Case(Kind):
         for body in self.bodies("hidden"):
             patiently(lambda body=body: self.admin.send(self.topic, body, key=f"{self.topic}-hidden"))
             self.ledger.promise(body, Must.NOTHING, key=f"{self.topic}-hidden")
-        if not self.has_0_1_0():
-            self.hide_and_go_on()
-
-    def end(self):
-        if not self.is_hidden:  # after an upgrade
-            self.hide_and_go_on()
-
-    def may_return(self):
-        return self.has_0_1_0()
-
-    def excuse(self, operation):
-        for body in self.bodies("hidden") if self.may_return() else ():
-            self.ledger.promise(body, Must.NOTHING)
+        self.hide_and_go_on()
 
     def first_bodies(self):
         """The group is past them, so this reads the queues from their beginning."""

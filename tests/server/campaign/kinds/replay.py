@@ -2,7 +2,6 @@
 
 import time
 
-from harness.cluster import version_of
 from harness.protocols import patiently
 from harness.protocols.remoting import COMMIT, NOT_FOUND, OFFSET_MOVED, PULL
 
@@ -39,7 +38,6 @@ class Case(Kind):
         patiently(self.obey)
 
     def end(self):
-        """The replay is saved with the offsets, so a crash may lose it. Releases up to 0.4.0 do not know it."""
-        operation = self.trial.operation
-        if operation.is_planned and not (self.meets_older() or operation.needs_older and version_of(self.trial.options.older) == "0.4.0"):
+        """The replay is saved with the offsets, so a crash may lose it."""
+        if self.trial.operation.is_planned:
             patiently(self.commit_stale)

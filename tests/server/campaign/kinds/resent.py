@@ -20,7 +20,7 @@ class Case(dead_letter.Case):
 
     def begin(self):
         super().begin()
-        self.marked = [] if self.has_older() else patiently(self.mark)
+        self.marked = patiently(self.mark)
         for name in self.marked:
             self.ledger.promise(f"mark at {name}", Must.COME)
 
@@ -40,13 +40,7 @@ class Case(dead_letter.Case):
 
     def dead_letters(self):
         yield from super().dead_letters()
-        for broker in self.admin.brokers(f"%DLQ%{self.group}") if self.marked and not self.has_older() else ():
+        for broker in self.admin.brokers(f"%DLQ%{self.group}") if self.marked else ():
             for run in json.loads(self.admin.at(broker, GET_RESENT, dict(consumerGroup=self.group))[2])["runs"]:
                 assert (run["from"], run["to"]) == (0, 1), f"other dead letters count as resent: {run}"
                 yield Message(self.topic, f"mark at {broker.name}")
-
-    def excuse(self, operation):
-        super().excuse(operation)
-        if self.has_older():  # it keeps the marks, but cannot show them
-            for name in self.marked:
-                self.ledger.promise(f"mark at {name}", Must.NOTHING)

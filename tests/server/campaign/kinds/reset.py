@@ -29,8 +29,3 @@ class Case(Kind):
     def begin(self):
         self.take_all(self.delivered)
         patiently(lambda: self.trial.cluster.admin("resetOffsetByTime", "-g", self.group, "-t", self.topic, "-s", "0"))
-        self.had_older = self.has_older()
-
-    def excuse(self, operation):
-        if self.had_older or self.has_older():  # older releases keep a reset in memory
-            self.offsets = {}

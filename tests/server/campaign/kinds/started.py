@@ -2,7 +2,6 @@
 
 from harness.protocols import patiently
 
-from ..ledger import Must
 from . import GRPC, HTTP, LIBRARIES, purged
 
 COMMIT = 15
@@ -15,19 +14,11 @@ class Case(purged.Case):
     others = "their consumers begin with the first message in any case; `program/stopped_groups`"
     without = dict.fromkeys(LIBRARIES, "its consumer would begin before the operation")
 
-    def excuse(self, operation):
-        super().excuse(operation)
-        for body in self.bodies("sent") if self.has_older() else ():  # older releases apply no start times
-            self.ledger.promise(body, Must.NOTHING)
-
     def begin_elsewhere(self):
         for address in self.homes():
             self.admin.ask(address, COMMIT, dict(consumerGroup=self.group, topic=self.topic, queueId=self.queues, commitOffset=0))
 
     def prepare(self):
-        if self.has_older():
-            super().prepare()
-            return
         patiently(self.create_topic)
         patiently(self.create_group)
         patiently(self.begin_elsewhere)

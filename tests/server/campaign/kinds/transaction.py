@@ -38,10 +38,9 @@ class Case(Kind):
         self.client.end_transaction(Message(self.topic, self.guessed.body, handle=(master, *rest)), True)
 
     def end(self):
-        """A commit after a rollback must deliver nothing. Older releases do not keep to that."""
-        if not self.meets_older():
-            with contextlib.suppress(*FAILURES):
-                self.client.end_transaction(self.rolled_back, True)
+        """A commit after a rollback must deliver nothing."""
+        with contextlib.suppress(*FAILURES):
+            self.client.end_transaction(self.rolled_back, True)
         if self.guessed:
             patiently(self.commit_late)
 

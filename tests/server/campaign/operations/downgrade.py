@@ -19,7 +19,3 @@ class Row(Operation):
             machine.crocket = trial.options.older
             machine.restart()
             trial.wait_until_whole()
-
-    def excuse(self, kind, case):
-        for promise in case.ledger.promises.values() if kind == "priority" and case.has_0_1_0() else ():
-            promise.ordered = False
