@@ -76,9 +76,9 @@ def create(name: str, file_name: str, parameters: dict[str, str]) -> tuple[dict[
 
 
 def zones() -> list[str]:
-    """Those of the machines, by the question of CHANGELOG.md for stacks of older templates."""
+    """Those of the machines, by the question of docs/upgrades.md for stacks of older templates."""
     query = "Subnets[].[Tags[?Key=='aws:cloudformation:logical-id']|[0].Value,AvailabilityZone]"
-    with open(os.path.join(os.path.dirname(__file__), "../../../CHANGELOG.md"), encoding="utf-8") as file:
+    with open(os.path.join(os.path.dirname(__file__), "../../../docs/upgrades.md"), encoding="utf-8") as file:
         assert query in file.read()
     subnets = boto3.client("ec2").describe_subnets(Filters=[{"Name": "tag:aws:cloudformation:stack-name", "Values": ["mq"]}])
     return [zone for name, zone in sorted(jmespath.search(query, subnets)) if name != "PublicSubnet"]
