@@ -21,7 +21,7 @@ int admin_check_ignored(const struct admin *a, struct err *err)
 {
     for (size_t i = 0; i < sizeof table / sizeof table[0]; i++)
         if ((table[i].commands == NULL || str_has_item(str_from(table[i].commands), ' ', str_from(a->command->name))) &&
-            option_rules_check(&a->args, table[i].rules, err))
+            option_rules_warn(&a->args, table[i].rules, err))
             return -1;
     for (size_t i = 0; i < a->args.given_count; i++) {
         const struct arg_option *o = a->args.given[i].option;

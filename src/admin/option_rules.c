@@ -50,8 +50,7 @@ static bool is_ignored(const struct args *a, const struct option_rule *r, struct
     } else if (!str_is_null(other)) {
         buf_printf(why, "--%.*s has no effect with %.*s", STR_ARG(name), STR_ARG(other));
     } else if (r->once && values > 1) {
-        buf_printf(why, r->refused ? "--%.*s can be given only once" : "only the last --%.*s has an effect",
-                   STR_ARG(name));
+        buf_printf(why, "--%.*s can be given only once", STR_ARG(name));
     } else {
         return false;
     }
@@ -60,18 +59,18 @@ static bool is_ignored(const struct args *a, const struct option_rule *r, struct
     return true;
 }
 
-static int apply(const struct args *a, const struct option_rule *rules, bool refused, struct err *err)
+static int apply(const struct args *a, const struct option_rule *rules, bool warns, struct err *err)
 {
     struct buf why = {0};
     int rc = 0;
     for (const struct option_rule *r = rules; rc == 0 && r->options; r++) {
         struct str rest = str_from(r->options), name;
-        while (rc == 0 && r->refused == refused && str_item(&rest, ' ', &name)) {
+        while (rc == 0 && str_item(&rest, ' ', &name)) {
             buf_clear(&why);
             if (!is_ignored(a, r, name, &why))
                 continue;
             struct str text = need_text(&why);
-            if (!refused)
+            if (warns && !r->refused)
                 fprintf(stderr, "crocket: warning: %.*s\n", STR_ARG(text));
             else
                 rc = err_set(err, ARGS_WRONG, "%.*s", STR_ARG(text));
@@ -83,5 +82,10 @@ static int apply(const struct args *a, const struct option_rule *rules, bool ref
 
 int option_rules_check(const struct args *a, const struct option_rule *rules, struct err *err)
 {
-    return apply(a, rules, true, err) || apply(a, rules, false, err) ? -1 : 0;
+    return apply(a, rules, false, err);
+}
+
+int option_rules_warn(const struct args *a, const struct option_rule *rules, struct err *err)
+{
+    return apply(a, rules, true, err);
 }

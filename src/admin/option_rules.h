@@ -1,6 +1,6 @@
 /*
  * Options that a subcommand would ignore, because they belong to another of its commands or need another option. They
- * get a warning: released scripts pass such options, and must keep their exit code. Main thread only.
+ * are refused. Only "crocket admin" warns instead, because mqadmin accepts them. Main thread only.
  */
 #ifndef CROCKET_ADMIN_OPTION_RULES_H
 #define CROCKET_ADMIN_OPTION_RULES_H
@@ -14,12 +14,14 @@ struct option_rule {
     const char *only;     /* they have an effect only with one of these */
     const char *not_with; /* they have no effect with any of these */
     bool once;            /* of several values only the last one has an effect */
-    bool refused;         /* only if ignoring them would do harm, or if no release has accepted them */
+    bool refused;         /* also by option_rules_warn, because ignoring them would do harm */
     const char *advice;   /* what to do instead; may be NULL */
 };
 
-/* Returns -1 with ARGS_WRONG for the first rule that refuses an option; otherwise prints the warnings. The rules end with
- * an empty one. The command is the first argument that is not an option. */
+/* Returns -1 with ARGS_WRONG for the first option that would be ignored. The rules end with an empty one. The command is the
+ * first argument that is not an option. */
 int option_rules_check(const struct args *a, const struct option_rule *rules, struct err *err);
+/* The same, but prints a warning instead, unless the rule has `refused`. */
+int option_rules_warn(const struct args *a, const struct option_rule *rules, struct err *err);
 
 #endif

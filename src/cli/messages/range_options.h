@@ -11,7 +11,7 @@
     {NULL, "from", "TIME", false, \
      "start with messages stored since 90s, 15m, 2h or 7d ago, yyyy-MM-dd, yyyy-MM-dd#HH:mm:ss:SSS or ms"}, \
     {NULL, "until", "TIME", false, "stop before the messages stored at this time or later"}
-#define RANGE_RULES {"from", .not_with = "--from-beginning", .refused = true}, {"from until", .once = true}
+#define RANGE_RULES {"from", .not_with = "--from-beginning"}, {"from until", .once = true}
 /* clang-format on */
 
 /* Sets the reader's start and times. --until fixes the end, and alone starts with the oldest message. r->last must be

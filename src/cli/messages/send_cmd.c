@@ -46,7 +46,7 @@ enum { OPTIONS = sizeof options / sizeof options[0] };
 static const struct option_rule rules[] = {
     {"key", .once = true, .advice = "separate keys by spaces: --key 'A B'"},
     {"tag order delay at delay-level transaction broker queue address", .once = true},
-    {"broker", .not_with = "--address", .refused = true},
+    {"broker", .not_with = "--address"},
     {"quiet", .not_with = "--json"},
     {0},
 };

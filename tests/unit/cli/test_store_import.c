@@ -32,10 +32,13 @@ static int tool(const char *name, const char *store, const char *input)
     fclose(f);
     snprintf(which, sizeof which, "%s", name);
     snprintf(where, sizeof where, "%s", path(store));
-    char *argv[10] = {words[0], words[5], which, where};
-    int given = 4;
-    for (int i = 1; i <= 4 && strcmp(name, "export") != 0; i++) /* its warning of them would be among the messages */
+    char *argv[10] = {words[0], which, where};
+    const bool imports = strcmp(name, "import") == 0, unshares = strcmp(name, "unshare") == 0;
+    int given = 3;
+    for (int i = imports ? 1 : 3; i <= 4 && (imports || unshares); i++)
         argv[given++] = words[i];
+    if (!unshares)
+        argv[given++] = words[5];
     if (*log_dirs) {
         argv[given++] = words[6];
         argv[given++] = log_dirs;
