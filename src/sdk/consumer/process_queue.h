@@ -34,7 +34,8 @@ struct held_message {
         HELD_BUSY,    /* a handler has the message, or it is being sent back to the broker */
         HELD_PENDING, /* the application will report the result with crocket_consumed */
     } state;
-    bool stale; /* removed from its queue */
+    bool stale;       /* removed from its queue */
+    bool is_of_batch; /* it shares its record, and so its offset id, with other messages */
     /* The application has polled it, but later polls do not confirm it: it was taken (crocket_take), or has failed. */
     bool open;
     int32_t level;       /* delay level of the retry, as for retry_send_back */
@@ -98,8 +99,9 @@ struct process_queue {
     int busy;          /* number of messages that are HELD_BUSY, or stale and not freed yet */
     int64_t broker_id; /* replica from which the broker wants the queue to be read */
     int64_t pulled_ms, consumed_ms, pause_ms, left_ms;
-    bool is_slow; /* the response to the last pull took long */
-    int idle;     /* successive pulls that were answered at once, without messages */
+    bool broker_unpacks; /* a compressed batch could not be unpacked here */
+    bool is_slow;        /* the response to the last pull took long */
+    int idle;            /* successive pulls that were answered at once, without messages */
 
     /* Members for consuming in order: */
     struct net_timer renew;

@@ -5,7 +5,9 @@
  */
 #include "sdk/consumer/consumer.h"
 
+#include "base/codec/deflate.h"
 #include "base/log.h"
+#include "message/inner_batch.h"
 #include "model/logic_queue.h"
 #include "net/page.h"
 #include "os/clock.h"
@@ -21,6 +23,7 @@ enum {
     SLOW_MS = 500, /* after a pull that took so long, the next one is not large */
     IDLE_MOST = 3, /* successive empty answers that came at once, after which the client pauses */
     IDLE_MS = 100,
+    BATCH_AT_ONCE = 1024,  /* so many messages of a batch are taken even by a full queue */
     TELL_MS = 1000,        /* least time between two log lines about failed pulls */
     TELL_AGAIN_MS = 60000, /* the same while no queue that failed has recovered */
 };
@@ -85,7 +88,7 @@ static bool take_unreadable(struct process_queue *q, struct msg m, struct str po
     return true;
 }
 
-bool pull_take_message(struct process_queue *q, const struct msg *r, struct str pop_handle)
+static bool take_message(struct process_queue *q, const struct msg *r, struct str pop_handle, bool is_of_batch)
 {
     struct msg m = *r;
     if (!subscription_wants(q->topic, m.properties)) {
@@ -96,7 +99,8 @@ bool pull_take_message(struct process_queue *q, const struct msg *r, struct str 
     m.topic = topic_of(q, r);
     const crocket_queue *queue = q->pop ? queue_of(m.topic, q->queue->name.broker_name, m.queue_id) : q->queue;
     struct held_message *h = held_new();
-    struct page *page = q->pop ? NULL : net_loop_page(consumer_loop(q->k)); /* pop.c decodes a record more than once */
+    /* pop.c decodes a record more than once, and the messages of a batch are not in the response. */
+    struct page *page = q->pop || is_of_batch ? NULL : net_loop_page(consumer_loop(q->k));
     bool damaged = false;
     crocket_message *message = h && keep_original(q, m, h) ? message_delivered(&m, queue, page, &damaged) : NULL;
     if (message == NULL) {
@@ -107,6 +111,7 @@ bool pull_take_message(struct process_queue *q, const struct msg *r, struct str 
     if (q->pop)
         message_put(message, MSG_PROP_POP_CK, pop_handle);
     h->m = message;
+    h->is_of_batch = is_of_batch;
     h->come_ms = net_loop_now_ms(consumer_loop(q->k));
     process_queue_add(q, h);
     count_one(&q->k->counts.received);
@@ -114,33 +119,45 @@ bool pull_take_message(struct process_queue *q, const struct msg *r, struct str 
     return true;
 }
 
+bool pull_take_message(struct process_queue *q, const struct msg *r, struct str pop_handle)
+{
+    return take_message(q, r, pop_handle, false);
+}
+
 /* Takes the next message of the queue, so that after a later failure the pulls continue behind it. Returns NULL, or why
  * that is not possible. */
-static const char *take_next(struct process_queue *q, const struct msg *m)
+static const char *take_next(struct process_queue *q, const struct msg *m, bool is_of_batch)
 {
-    if (!pull_take_message(q, m, STR_NULL))
+    if (!take_message(q, m, STR_NULL, is_of_batch))
         return "out of memory";
     q->next_offset = m->queue_offset + 1;
     return NULL;
 }
 
-/* Unpacks a record with several messages, from a topic for batches. from: the offset that was pulled, which may be
- * inside the record. Returns as take_next does. */
-static const char *take_batch(struct process_queue *q, const struct msg *r, int64_t from)
+/* Unpacks a record with several messages, and takes those from next_offset on. A small record can have very many, so it
+ * stops early if the queue is full. Returns as take_next does. */
+static const char *take_batch(struct process_queue *q, const struct msg *r)
 {
-    struct str rest = r->body;
-    struct msg_batch_entry e;
-    struct msg m = *r;
+    struct inner_batch b;
+    struct buf properties = {0};
+    struct msg m;
     const char *why = NULL;
-    bool bad = false;
-    m.sys_flag &= ~(MSG_FLAG_INNER_BATCH | MSG_FLAG_NEED_UNWRAP);
-    for (; why == NULL && msg_batch_next(&rest, &e, &bad); m.queue_offset++) {
-        m.flag = e.flag;
-        m.body = e.body;
-        m.properties = e.properties;
-        why = m.queue_offset < from ? NULL : take_next(q, &m);
+    enum inner_result result = inner_batch_open(r, INNER_READ_MAX, &b);
+    if (result == INNER_NO_MEMORY)
+        return "out of memory";
+    if (result != INNER_OK) {
+        q->broker_unpacks = true; /* it may have the library, or a sound copy */
+        return "a batch in the broker's response cannot be read";
     }
-    return bad ? "a batch in the broker's response cannot be read" : why;
+    const int64_t first = q->next_offset > r->queue_offset ? q->next_offset - r->queue_offset : 0;
+    for (int64_t i = first; why == NULL && i < b.count; i++) {
+        if (i - first >= BATCH_AT_ONCE && process_queue_is_full(q, &q->k->limits))
+            break;
+        why = inner_batch_message(&b, r, (int32_t)i, &properties, &m) ? take_next(q, &m, true) : "out of memory";
+    }
+    buf_free(&properties);
+    inner_batch_free(&b);
+    return why;
 }
 
 /* Takes the messages of a response, and continues at `next`. Returns NULL, or why that is not possible. What is not taken
@@ -159,7 +176,12 @@ static const char *take_messages(struct process_queue *q, const struct rem_comma
         if (msg_decode((const uint8_t *)body.ptr, body.len, &v) != MSG_OK ||
             __builtin_add_overflow(v.m.queue_offset, delta, &v.m.queue_offset) || v.m.queue_offset > INT64_MAX / 2)
             return "a message in the broker's response cannot be read";
-        why = (v.m.sys_flag & BATCH) == BATCH ? take_batch(q, &v.m, from) : take_next(q, &v.m);
+        const bool is_batch = (v.m.sys_flag & BATCH) == BATCH;
+        why = is_batch ? take_batch(q, &v.m) : take_next(q, &v.m, false);
+        /* The size of a response says nothing about what its batches expand to. The rest is pulled again, also that of
+ * a batch at which take_batch has stopped. */
+        if (is_batch && why == NULL && q->next_offset > from && process_queue_is_full(q, &q->k->limits))
+            return NULL;
     }
     if (why == NULL)
         q->next_offset = next;
@@ -262,6 +284,7 @@ static void pull(struct process_queue *q, struct server *s)
     /* Before the first response, 0 only stands for the oldest message. Later the group's window counts from it. */
     bool commit = !k->broadcast && offset >= 0 && q->next_offset > 0 && s == queue_server(q, false, ROUTE_MASTER_ID);
     bool tell = k->way != BY_HANDLER; /* the broker may not have the subscription from a heartbeat yet */
+    bool unpacks = !q->broker_unpacks && deflate_can(DEFLATE_ZSTD);
     int32_t count = pull_size(q, s);
     q->pulling = true;
     q->server = s;
@@ -270,7 +293,8 @@ static void pull(struct process_queue *q, struct server *s)
                         QUESTION(REQ_PULL_MESSAGE, pull_req, .consumer_group = k->data.group,
                                  .topic = str_from(q->queue->topic), .queue_id = q->queue->id,
                                  .queue_offset = q->next_offset, .max_msg_nums = count, .max_msg_bytes = PULL_BYTES,
-                                 .sys_flag = PULL_SUSPEND | (commit ? PULL_COMMIT : 0) | (tell ? PULL_SUBSCRIPTION : 0),
+                                 .sys_flag = PULL_SUSPEND | (commit ? PULL_COMMIT : 0) |
+                                             (tell ? PULL_SUBSCRIPTION : 0) | (unpacks ? PULL_UNPACKS : 0),
                                  .commit_offset = commit ? offset : 0, .suspend_timeout = WAIT_MS,
                                  .subscription = tell ? q->topic->data.expression : STR_NULL,
                                  .sub_version = q->topic->data.version, .expression_type = q->topic->data.type,

@@ -14,6 +14,7 @@
 #include "model/logic_queue.h"
 #include "wire/remoting/headers/headers_client.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 
 enum { ANSWER_MS = 5000, HERE_MS = 5000, FIRST_LEVEL = 3 };
@@ -244,11 +245,13 @@ static void taken_over(void *arg, const struct rem_command *answer, const char *
 /* Sends the message back without reading its properties, as the handler may be changing them. */
 static void take_over(struct held_message *h)
 {
+    char in_batch[24]; /* the broker takes this as the message with that queue offset */
+    snprintf(in_batch, sizeof in_batch, "@%lld", (long long)h->offset);
     begin_retry(h, FIRST_LEVEL);
     if (is_of_static_topic(h))
         send_anywhere(h, taken_over);
     else
-        ask_back(h, h->m->offset_id, taken_over);
+        ask_back(h, h->is_of_batch ? in_batch : h->m->offset_id, taken_over);
 }
 
 void retry_overdue(struct process_queue *q, int64_t now_ms)
@@ -269,6 +272,7 @@ void retry_overdue(struct process_queue *q, int64_t now_ms)
     other->original = h->original ? crocket_message_keep(h->original) : NULL;
     other->offset = h->offset;
     other->open = h->open;
+    other->is_of_batch = h->is_of_batch;
     other->reason = str_dupz(STR_LIT("the consumer has reported no result within consumeTimeout"));
     held_drop(h);
     process_queue_add_first(q, other);

@@ -220,6 +220,7 @@ static int read_into(struct route *r, struct core_topic *t, struct str body, str
     *r = (struct route){.users = 1, .topic = t, .is_new = t->is_new};
     if (json == NULL || !topic_route_read(a, json, &data))
         return err_set(err, EPROTO, "the name server's answer cannot be read");
+    r->is_stream = data.is_stream && !t->is_new;
     if (!name_brokers(r, t->core, &data))
         return err_set(err, ENOMEM, "out of memory for a route");
     return take_queues(t, a, &data, TO_SEND, &r->to, &r->to_count, err) ||
@@ -320,6 +321,7 @@ static void take_answer(struct core_topic *t, struct str body, crocket_error *wh
         t->route = r;
         t->text = text;
         t->sending.stored_alone = 0;
+        t->sending.is_stream = r->is_stream;
     }
     t->doubt_ms = !same ? DOUBT_MIN_MS : t->doubt_ms * 2 > DOUBT_MAX_MS ? DOUBT_MAX_MS : t->doubt_ms * 2;
 }

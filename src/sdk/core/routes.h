@@ -52,6 +52,7 @@ struct route {
     struct core_broker **brokers; /* all brokers in the route, also those without a queue */
     size_t broker_count;
     bool is_new; /* the topic does not exist: the first send creates it */
+    bool is_stream;
 };
 
 /* Returns the topic's route; NULL if it is not known yet. It is valid until the caller returns to the event loop, or
@@ -74,6 +75,8 @@ struct route_sending {
     unsigned stored_alone; /* the kinds of messages that were stored since the route has changed: see producer/pack.c */
     struct route_runs runs;
     int64_t keys_apart_until_us; /* until then, different sharding keys do not share a request */
+    bool is_stream;              /* as in the newest route: see producer/stream.h */
+    int64_t plain_until_us;      /* until then, a stream topic gets no batches */
 };
 /* The result is valid until the core ends. */
 struct route_sending *route_sending(const struct route *r);

@@ -2,6 +2,7 @@
 
 #include "os/clock.h"
 #include "sdk/producer/order.h"
+#include "sdk/producer/stream.h"
 
 #include <stdlib.h>
 
@@ -18,6 +19,7 @@ struct line_request {
     struct list node;  /* in line->waiting */
     struct line *line; /* NULL: the request is split */
     size_t capacity, bytes;
+    const char *tag;             /* of all its messages, if they will be one batch (stream.h); otherwise NULL */
     size_t checked;              /* so many of the first messages are known to have keys without a sequence */
     int64_t first_us, waited_us; /* when it took its first message; and the times of all, after that */
     struct attempt as_one;
@@ -273,7 +275,7 @@ static struct server *server_of(const struct line *l)
         !may_mix_keys(now, t->p->part.core))
         return NULL;
     struct server *server = broker_server(broker, ROUTE_MASTER_ID);
-    return server && server->stamp.known ? server : NULL;
+    return server && (server->stamp.known || now->is_stream) ? server : NULL;
 }
 
 /* Returns the state of the first key that is not free. A key that is free stays so, or the line is split. */
@@ -308,7 +310,9 @@ static void ask(struct line *l, struct line_request *r, struct server *server)
     attempt_watch(&r->as_one);
     net_timer_cancel(core_loop(p->part.core), &l->patience);
     limit_wait(l, server);
-    if (pack_request_of_submissions(&request, &r->as_one, r->items, r->submitted.count))
+    if (r->tag && (r->submitted.count < 2 || !stream_takes_batches(route_sending(l->topic->route), p->part.core)))
+        r->tag = NULL;
+    if (pack_request_of_submissions(&request, &r->as_one, r->items, r->submitted.count, r->tag))
         pack_request_send(&request, server, r->until_ms, answered, r);
     else
         answered(r, NULL, REM_NOT_SENT, "out of memory");
@@ -378,7 +382,7 @@ static struct line *line_new(crocket_producer *p, struct topic_lines *t, struct 
     return l;
 }
 
-static struct line_request *request_new(struct line *l)
+static struct line_request *request_new(struct line *l, const crocket_message *first)
 {
     struct line_request *r = malloc(sizeof *r + FIRST_CAPACITY * sizeof *r->items);
     crocket_producer *p = l->topic->p;
@@ -387,6 +391,7 @@ static struct line_request *request_new(struct line *l)
     *r = (struct line_request){.submitted = {.p = p, .items = r->items},
                                .line = l,
                                .capacity = FIRST_CAPACITY,
+                               .tag = stream_first_tag(route_sending(l->topic->route), p->part.core, first),
                                .first_us = core_now_us(p->part.core)};
     list_add_tail(&l->waiting, &r->node);
     if (l->in_flight)
@@ -407,14 +412,21 @@ static struct line_request *grow_last(struct line *l, struct line_request *r)
     return larger;
 }
 
+/* A line has one request in flight, so a short batch costs a whole round trip. */
+static bool batch_ends_before(struct line_request *r, const struct submission *one)
+{
+    return r->bytes >= PACK_BYTES_MAX || stream_ends_before(&r->tag, r->submitted.count, PACK_MESSAGES_MAX, one->m);
+}
+
 /* Returns the last request of the line, with room for the message; NULL when out of memory. */
 static struct line_request *collecting(struct line *l, const struct submission *one)
 {
     if (list_empty(&l->waiting))
-        return request_new(l);
+        return request_new(l, one->m);
     struct line_request *r = LIST_ENTRY(l->waiting.prev, struct line_request, node);
-    if (r->submitted.count == LINE_MESSAGES_MAX || r->bytes + one->bytes > LINE_BYTES_MAX)
-        return request_new(l);
+    if (r->submitted.count == LINE_MESSAGES_MAX || r->bytes + one->bytes > LINE_BYTES_MAX ||
+        (r->tag && batch_ends_before(r, one)))
+        return request_new(l, one->m);
     return r->submitted.count < r->capacity ? r : grow_last(l, r);
 }
 
@@ -427,7 +439,8 @@ static bool is_worth_waiting(const struct route *r, size_t at, int64_t in_flight
 bool line_take(crocket_producer *p, struct route *now, const struct submission *one, int64_t in_flight)
 {
     struct route *r = route_for_keys(now);
-    if (r->by_key_count == 0 || !(route_sending(r)->stored_alone & one->kind) || !may_mix_keys(r, p->part.core))
+    if (r->by_key_count == 0 || !(route_sending(r)->stored_alone & one->kind || now->is_stream) ||
+        !may_mix_keys(r, p->part.core))
         return false;
     size_t at = place_of_key(r, one->key_hash);
     struct topic_lines *t = find_lines(p, r, one->m);

@@ -2,6 +2,7 @@
 
 #include "base/javahash.h"
 #include "os/clock.h"
+#include "sdk/producer/stream.h"
 
 #define ID_NAME   MSG_PROP_UNIQ_KEY "\x01"
 #define WAIT_PAIR MSG_PROP_WAIT "\x01true\x02"
@@ -49,7 +50,7 @@ bool pack_suits_submission(const crocket_producer *p, struct submission *one, co
 
 bool pack_admits_kind(const struct route_sending *topic, const struct server *server, uint8_t kind)
 {
-    return topic->stored_alone & kind && server->stamp.known;
+    return (topic->stored_alone & kind && server->stamp.known) || topic->is_stream;
 }
 
 /* The system flag of a request, which says how bodies are compressed, holds for all its messages. */
@@ -112,7 +113,8 @@ void pack_write_properties(const crocket_message *m, bool has_wait, struct buf *
 }
 
 /* Begins a request for n messages with so many bytes. key: their sharding key, if they have the same. Each entry has to
- * end with the stamp: Crocket's brokers recognize their own, and store such entries as they are. */
+ * end with the stamp: Crocket's brokers recognize their own, and store such entries as they are. A batch of a
+ * stream topic needs no stamp, since the broker adds it to the record. */
 static void begin_request(struct pack_request *r, struct attempt *a, struct str key, size_t n, size_t bytes)
 {
     a->born_ms = clock_wall_ms();
@@ -123,21 +125,39 @@ static void begin_request(struct pack_request *r, struct attempt *a, struct str 
     r->header.batch = true;
     r->header.flag = 0;
     r->header.properties = buf_str(&r->properties);
-    msg_stamp_add(&r->stamp, str_from(a->server->stamp.region), str_from(a->server->stamp.trace_on),
-                  str_from(a->broker->cluster));
+    if (!a->is_one_record)
+        msg_stamp_add(&r->stamp, str_from(a->server->stamp.region), str_from(a->server->stamp.trace_on),
+                      str_from(a->broker->cluster));
     (void)buf_reserve(&r->body, bytes + n * (MSG_BATCH_ENTRY_FIXED + r->stamp.len));
 }
 
-static bool end_request(struct pack_request *r)
+static bool end_request(struct pack_request *r, struct attempt *a, const char *tag, size_t n)
 {
+    if (tag)
+        stream_make_batch(r, tag, n);
     bool ok = buf_ok(&r->properties) && buf_ok(&r->body) && buf_ok(&r->stamp) &&
               r->stamp.len <= MSG_PROPERTIES_MAX - PROPERTIES_MAX;
     buf_free(&r->stamp);
     if (!ok) {
+        a->is_one_record = false;
         buf_free(&r->properties);
         buf_free(&r->body);
     }
     return ok;
+}
+
+/* Returns the tag of the batch that these messages make; NULL if they make a plain pack. So do retries, which then cannot
+ * fail for a reason that only batches have. */
+static const char *batch_tag_of(const struct attempt *a, const struct send *const *sends, size_t n)
+{
+    const struct send *first = a->send;
+    const char *tag = stream_first_tag(first->topic, a->server->core, first->m);
+    if (first->sys_flag || first->retry.tries > 1)
+        return NULL;
+    for (size_t i = 1; tag && i < n; i++)
+        if (strcmp(tag, stream_tag_of(sends[i]->m)) != 0)
+            return NULL;
+    return tag;
 }
 
 bool pack_request_make(struct pack_request *r, struct attempt *a, const struct send *const *sends, size_t n)
@@ -147,43 +167,48 @@ bool pack_request_make(struct pack_request *r, struct attempt *a, const struct s
         bytes += pack_bytes(sends[i]);
     /* Java's proxy takes the type of the messages from the request, and brokers give its key to all of them. */
     bool one_key = !a->send->m->chosen && sends[0]->sequence == sends[n - 1]->sequence;
-    begin_request(r, a, one_key ? str_from(a->send->traits.sharding_key) : STR_NULL, n, bytes);
+    const char *tag = batch_tag_of(a, sends, n);
+    a->is_one_record = tag != NULL;
+    begin_request(r, a, one_key && !tag ? str_from(a->send->traits.sharding_key) : STR_NULL, n, bytes);
     r->stall = attempt_stall(a);
     for (size_t i = 0; i < n; i++)
         msg_batch_add_stamped(&r->body, sends[i]->m->flag, sends[i]->body, buf_str(&sends[i]->properties),
                               buf_str(&r->stamp));
-    return end_request(r);
+    return end_request(r, a, tag, n);
 }
 
 /* Most of this is small appends, which cost less than the calls would. */
-__attribute__((flatten)) static void write_submissions(struct pack_request *r, const struct submission *items, size_t n)
+__attribute__((flatten)) static void write_submissions(struct pack_request *r, const struct submission *items, size_t n,
+                                                       bool is_one_record)
 {
     for (size_t i = 0; i < n; i++) {
         const crocket_message *m = items[i].m;
         if (i + 2 < n)
             message_prefetch(items[i + 2].m, m);
         size_t at = msg_batch_begin(&r->body, m->flag, str_make(m->body, m->size));
-        pack_write_properties(m, false, &r->body);
+        pack_write_properties(m, is_one_record, &r->body); /* the record says for all that they wait */
         buf_add_str(&r->body, buf_str(&r->stamp));
         msg_batch_end(&r->body, at);
     }
 }
 
-bool pack_request_of_submissions(struct pack_request *r, struct attempt *a, const struct submission *items, size_t n)
+bool pack_request_of_submissions(struct pack_request *r, struct attempt *a, const struct submission *items, size_t n,
+                                 const char *tag)
 {
     size_t bytes = 0;
     for (size_t i = 0; i < n; i++)
         bytes += items[i].bytes;
+    a->is_one_record = tag != NULL;
     begin_request(r, a, STR_NULL, n, bytes);
     r->stall.ms = a->p->part.conf.sendMsgTimeout;
-    write_submissions(r, items, n);
-    return end_request(r);
+    write_submissions(r, items, n, a->is_one_record);
+    return end_request(r, a, tag, n);
 }
 
 void pack_request_send(struct pack_request *r, struct server *server, int64_t until_ms, rem_done_fn done, void *arg)
 {
-    const struct question q = {REQ_SEND_BATCH_MESSAGE, &send_req_v2_schema, &r->header, buf_str(&r->body),
-                               .stall = r->stall};
+    const struct question q = {r->header.batch ? REQ_SEND_BATCH_MESSAGE : REQ_SEND_MESSAGE_V2, &send_req_v2_schema,
+                               &r->header, buf_str(&r->body), .stall = r->stall};
     int64_t left = until_ms - clock_mono_ms();
     server_ask(server, &q, left > 0 ? left : 0, done, arg);
     buf_free(&r->properties);
@@ -211,11 +236,11 @@ static struct str id_at(struct str ids, size_t position)
     return at + id.len <= ids.len && id.len ? str_make(ids.ptr + at, id.len) : STR_NULL;
 }
 
-const struct send_resp *pack_place_at(struct pack_places *p, size_t position)
+const struct send_resp *pack_place_at(struct pack_places *p, const struct attempt *a, size_t position)
 {
     if (!p->known)
         return NULL;
-    p->place.msg_id = id_at(p->ids, position);
+    p->place.msg_id = a->is_one_record ? p->ids : id_at(p->ids, position);
     /* Just after a static topic's queue has moved, its broker does not know the offsets. */
     p->place.queue_offset = p->first_offset < 0 ? -1 : p->first_offset + (int64_t)position;
     return &p->place;
@@ -232,6 +257,7 @@ bool pack_note_success(struct submissions *all, struct attempt *as_one, const st
     int64_t now = core_now_us(as_one->server->core);
     all->born_ms = as_one->born_ms;
     all->count = s->count;
+    all->is_one_record = as_one->is_one_record;
     list_del(&as_one->watched);
     server_heard(as_one->server, now - s->asked_us);
     pack_learn_stamp(as_one->server, s->answer);

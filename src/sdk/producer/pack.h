@@ -12,7 +12,11 @@
  * queues: brokers and proxies go by the queue in the request. Such a request has no key of its own, which would replace
  * those of its messages. So Java's proxy refuses it for a FIFO topic, and the keys are then kept apart for a while.
  *
- * The broker stores a pack as single messages, or nothing of it. Threads: the event loop, unless noted.
+ * The broker stores a pack as single messages, or nothing of it. A stream topic is the exception: there a pack may be one
+ * record (stream.h). Only Crocket's brokers have such topics, and they complete every message, so only the first
+ * condition applies.
+ *
+ * Threads: the event loop, unless noted.
  */
 #ifndef CROCKET_SDK_PRODUCER_PACK_H
 #define CROCKET_SDK_PRODUCER_PACK_H
@@ -61,11 +65,12 @@ struct pack_request {
     struct buf properties, body, stamp;
     struct rem_stall stall; /* see attempt_stall */
 };
-/* Builds the request with n messages for the queue and broker of the first one's attempt, and sets a->born_ms. Returns
- * false when out of memory. The messages of a sequence have to be adjacent. */
+/* Builds the request with n messages for the queue and broker of the first one's attempt, and sets a->born_ms and
+ * a->is_one_record. Returns false when out of memory. The messages of a sequence have to be adjacent. */
 bool pack_request_make(struct pack_request *r, struct attempt *a, const struct send *const *sends, size_t n);
-/* The same for submissions. */
-bool pack_request_of_submissions(struct pack_request *r, struct attempt *a, const struct submission *items, size_t n);
+/* The same for submissions. tag: that of all of them, if they are to be one batch of a stream topic; otherwise NULL. */
+bool pack_request_of_submissions(struct pack_request *r, struct attempt *a, const struct submission *items, size_t n,
+                                 const char *tag);
 /* Sends and frees the request. done is called as by server_ask. */
 void pack_request_send(struct pack_request *r, struct server *server, int64_t until_ms, rem_done_fn done, void *arg);
 
@@ -77,8 +82,8 @@ struct pack_places {
     int64_t first_offset;
 };
 void pack_places_read(struct pack_places *p, const struct rem_command *answer); /* answer may be NULL */
-/* Returns the place of the message at this position of the request, or NULL if the response has none. */
-const struct send_resp *pack_place_at(struct pack_places *p, size_t position);
+/* Returns the place of the message at this position of the attempt's request, or NULL if the response has none. */
+const struct send_resp *pack_place_at(struct pack_places *p, const struct attempt *a, size_t position);
 
 /* The response to a request of submissions that has not been split. */
 struct pack_success {

@@ -57,13 +57,13 @@ void message_note_place(crocket_message *m, const struct stored_place *place, st
 static void tell_pack(struct successes *successes, struct submissions *all)
 {
     struct stored_place place = all->place;
-    struct str ids = str_from(all->ids), id;
+    struct str ids = str_from(all->ids), id = ids;
     for (size_t i = 0; i < all->count; i++) {
         crocket_message *m = all->items[i].m;
         if (i + 2 < all->count)
             message_prefetch_head(all->items[i + 2].m);
         if (place.queue) {
-            message_note_place(m, &place, str_split(&ids, ',', &id) ? id : STR_NULL);
+            message_note_place(m, &place, all->is_one_record || str_split(&ids, ',', &id) ? id : STR_NULL);
             m->born_ms = all->born_ms;
             m->status = CROCKET_SEND_OK;
             m->stored = true;

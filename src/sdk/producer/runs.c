@@ -1,6 +1,7 @@
 #include "sdk/producer/runs.h"
 
 #include "base/minmax.h"
+#include "sdk/producer/stream.h"
 
 enum { SHARE = 8, WIDE_PAUSE_US = 10 * RUNS_PAUSE_US };
 
@@ -18,7 +19,7 @@ bool run_goes_on(struct route_runs *r, const struct run_case *m)
     int64_t length = min_i64(++r->sent / (SHARE * queues), r->most_in_flight * (int64_t)m->brokers / queues);
     if (m->is_wide)
         length = max_i64(length, min_i64(r->sent / queues, RUNS_WIDE));
-    if (++r->given < min_i64(length, RUNS_LONGEST))
+    if (++r->given < min_i64(length, m->is_stream ? (int64_t)STREAM_MESSAGES_MAX : RUNS_LONGEST))
         return true;
     r->given = 0;
     return false;

@@ -28,6 +28,7 @@ struct run_case {
     int64_t in_flight;
     size_t queues, brokers; /* of the topic; at least 1 */
     bool is_wide;           /* see packs_are_wide */
+    bool is_stream;         /* the topic takes batches, which are larger than packs */
 };
 
 /* Counts the message. Returns whether the next one goes to the same queue. */

@@ -8,7 +8,7 @@
 #ifndef CROCKET_TESTS_UNIT_SDK_SIMULATED_BROKERS_H
 #define CROCKET_TESTS_UNIT_SDK_SIMULATED_BROKERS_H
 
-#include "message/message.h"
+#include "message/inner_batch.h"
 #include "os/clock.h"
 #include "os/thread.h"
 #include "sdk/message.h"
@@ -43,7 +43,7 @@ enum { CONNECTIONS = 32, QUEUES_MAX = 64, NAME_SERVER = 1, NO_MASTER = 0 };
 /* A stored message. Its number is its flag; a negative one is refused. */
 struct record {
     int32_t number, queue; /* queue: on both brokers together */
-    int64_t offset;
+    int64_t offset, id;    /* id: the offset at which its record begins */
 };
 
 static struct {
@@ -55,8 +55,10 @@ static struct {
     int masters[2];        /* ports of groups a and b: 10 or 11, 20 or 21; or NO_MASTER */
     bool goes_away;        /* the next send gets GO_AWAY, and then connections are refused */
     bool refuses;
-    bool keeps_order; /* with a latency of 1 us, requests are stored in the order of their arrival */
-    bool lacks_b;     /* routes lack group b */
+    bool is_stream;       /* routes say so */
+    bool refuses_batches; /* as a broker does whose topic is an ordinary one */
+    bool keeps_order;     /* with a latency of 1 us, requests are stored in the order of their arrival */
+    bool lacks_b;         /* routes lack group b */
     bool b_is_read_only;
     bool slave_acts; /* the slave of a group without a master has id 0 */
     /* Gets pops and changes of their invisible time, after the latency; fd 0: the connection has closed. */
@@ -77,7 +79,8 @@ static struct {
     size_t record_count;
     int64_t ends[QUEUES_MAX];
     int requests, packs, refused;
-    int mixed; /* packs with different sharding keys */
+    int batches, batched, compressed; /* requests that are one record; their messages; those that are compressed */
+    int mixed;                        /* packs with different sharding keys */
 } sim;
 
 static int64_t now_ns = INT64_C(1000000000);
@@ -204,7 +207,7 @@ static inline void tell_route(int fd, const struct rem_command *request)
     for (int g = 0; g < 2 - sim.lacks_b; g++)
         buf_printf(&route, "%s{\"brokerName\":\"%c\",\"perm\":%d,\"readQueueNums\":%d,\"writeQueueNums\":%d}",
                    g ? "," : "", 'a' + g, g && sim.b_is_read_only ? 4 : 6, each[g], each[g]);
-    buf_add(&route, "]}", 3);
+    buf_printf(&route, "]%s}%c", sim.is_stream ? ",\"stream\":\"true\"" : "", 0);
     respond(fd, request, RESP_SUCCESS, "", (const char *)route.data);
     buf_free(&route);
 }
@@ -216,11 +219,43 @@ static inline int32_t number_in(const struct rem_command *request, const char *f
     return n;
 }
 
+static inline bool is_one_record(const struct rem_command *request)
+{
+    return number_in(request, "f") & MSG_FLAG_INNER_BATCH;
+}
+
+/* Also checks what a real broker would take on trust: each message has the batch's tag, and an id. */
+static inline size_t numbers_of_batch(const struct rem_command *request, int32_t numbers[LINE_MESSAGES_MAX])
+{
+    const struct msg record = {
+        .sys_flag = number_in(request, "f"), .body = request->body, .properties = rem_ext(request, "i")};
+    const struct str tag = msg_property(record.properties, STR_LIT(MSG_PROP_TAGS));
+    struct inner_batch b;
+    struct msg_batch_entry e;
+    bool bad = false;
+    size_t n = 0;
+    assert_int_equal(request->code, REQ_SEND_MESSAGE_V2);
+    assert_int_equal(inner_batch_open(&record, INNER_COMPRESSED_MAX, &b), INNER_OK);
+    assert_in_range(b.count, 2, LINE_MESSAGES_MAX);
+    for (struct str rest = buf_str(&b.entries); msg_batch_next(&rest, &e, &bad); numbers[n++] = e.flag) {
+        assert_true(str_eq(tag, msg_property(e.properties, STR_LIT(MSG_PROP_TAGS))));
+        assert_int_equal(msg_property(e.properties, STR_LIT(MSG_PROP_UNIQ_KEY)).len, 32);
+        assert_int_equal(e.body.ptr[0], 0); /* it is not compressed by itself */
+    }
+    inner_batch_free(&b);
+    sim.batches++;
+    sim.batched += (int)n;
+    sim.compressed += (record.sys_flag & MSG_FLAG_COMPRESSED) != 0;
+    return n;
+}
+
 static inline size_t numbers_of(const struct rem_command *request, int32_t numbers[LINE_MESSAGES_MAX])
 {
     struct msg_batch_entry e;
     bool bad = false;
     size_t n = 0;
+    if (is_one_record(request))
+        return numbers_of_batch(request, numbers);
     if (request->code == REQ_SEND_MESSAGE_V2) {
         numbers[0] = number_in(request, "h");
         return 1;
@@ -265,16 +300,20 @@ static inline void store(int fd, const struct rem_command *request)
     sim.requests++;
     for (size_t i = 0; i < n; i++)
         illegal |= numbers[i] < 0;
+    const bool is_batch = is_one_record(request);
+    const int64_t first = sim.ends[queue];
+    illegal |= is_batch && sim.refuses_batches;
     sim.refused += illegal;
     buf_printf(&fields, "\"msgId\":\"");
-    for (size_t i = 0; i < n; i++) /* an id is the offset, in six digits */
+    for (size_t i = 0; i < (is_batch ? 1 : n); i++) /* an id is the offset, in six digits */
         buf_printf(&fields, "%s%06lld", i ? "," : "", (long long)sim.ends[queue] + (long long)i);
     buf_printf(&fields, "\",\"queueId\":\"%d\",\"queueOffset\":\"%lld\",\"MSG_REGION\":\"R\",\"TRACE_ON\":\"true\"%c",
                id, (long long)sim.ends[queue], 0);
     bool stores = !illegal && fault != BUSY && fault != CLOSES_BEFORE && fault != SILENT_BEFORE;
     sim.records = realloc(sim.records, (sim.record_count + n) * sizeof *sim.records);
     for (size_t i = 0; stores && i < n; i++)
-        sim.records[sim.record_count++] = (struct record){numbers[i], queue, sim.ends[queue]++};
+        sim.records[sim.record_count++] =
+            (struct record){numbers[i], queue, sim.ends[queue]++, is_batch ? first : first + (int64_t)i};
     if (fault == CLOSES_BEFORE || fault == CLOSES_AFTER)
         hang_up(fd);
     else if (!stores && fault != SILENT_BEFORE)

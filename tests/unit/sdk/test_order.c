@@ -106,20 +106,24 @@ static void change_masters(void)
     }
 }
 
-static void random_faults_keep_the_order(void **state)
+static void check_seeds(bool is_stream)
 {
     static const char *const settings[][3] = {
         {NULL}, {NULL}, {"sendMsgTimeout", "30000"}, {"autoBatch", "false"}, {"retryTimesWhenSendFailed", "0"}};
-    int safe = 0, failed = 0, packs = 0, mixed = 0;
+    int safe = 0, failed = 0, packs = 0, mixed = 0, batches = 0;
     for (seed = first_seed; seed < first_seed + seeds; seed++) {
         begin_order(settings[seed % 5]);
         sim.fault_percent = 1 + below(15);
+        sim.is_stream = is_stream;
+        sim.refuses_batches = seed % 7 == 0;
         sim.distance_us = seed % 3 ? 0 : 2000;
         for (int number = 1; number <= MESSAGES; number++) {
             int sequence = below(seed % 2 ? FEW : SEQUENCES);
             crocket_message *m = of_sequence(sequence, below(300) ? number : -1, below(10) ? 10 : 5000);
             if (below(20) == 0)
                 crocket_message_set(m, "TRACE_CONTEXT", "x"); /* leaves alone */
+            if (is_stream && number / 100 % 2)
+                crocket_message_set_number(m, CROCKET_TAG, number / 30);
             submit(number, sequence, m);
             if (below(15))
                 continue;
@@ -135,11 +139,23 @@ static void random_faults_keep_the_order(void **state)
             failed += sent[number].failed;
         }
         packs += sim.packs;
+        batches += sim.batches;
         mixed += sim.mixed;
         end();
     }
-    print_message("%d safe, %d failed, %d packs, %d mixed\n", safe, failed, packs, mixed);
+    print_message("%d safe, %d failed, %d packs, %d mixed, %d batches\n", safe, failed, packs, mixed, batches);
+    assert_true(is_stream ? seeds < SEEDS || batches > seeds : batches == 0);
     assert_true(seeds < SEEDS || (safe > seeds * MESSAGES / 4 && failed > 0 && packs > seeds && mixed > seeds));
+}
+
+static void random_faults_keep_the_order(void **state)
+{
+    check_seeds(false);
+}
+
+static void random_faults_keep_the_order_in_a_stream_topic(void **state)
+{
+    check_seeds(true);
 }
 
 static void those_behind_a_refused_message_fail_and_name_it(void **state)
@@ -491,6 +507,7 @@ int main(int argc, char **argv)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(random_faults_keep_the_order),
+        cmocka_unit_test(random_faults_keep_the_order_in_a_stream_topic),
         cmocka_unit_test(those_behind_a_refused_message_fail_and_name_it),
         cmocka_unit_test(with_the_setting_nothing_passes_until_a_flush),
         cmocka_unit_test(keys_stay_while_a_broker_restarts),

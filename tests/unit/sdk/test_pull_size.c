@@ -54,6 +54,35 @@ static void responds(int from, int to, int end, bool compressed)
         (struct canned_answer){REQ_PULL_MESSAGE, r->having, .fields = r->fields, .raw = buf_str(&r->records)};
 }
 
+/* The pull at offset `from` gets `batches` compressed batches of `each` messages, of which the first begins at `base`. */
+static void responds_with_batches(int from, int base, int batches, int each, size_t size, bool is_damaged)
+{
+    static const char zeros[LARGE_BODY];
+    struct response *r = &responses[n_responses];
+    struct buf entries = {0}, body = {0}, properties = {0};
+    responds(from, from, 0, false);
+    for (int i = 0; i < each; i++)
+        msg_batch_add(&entries, i, str_make(zeros, size), STR_LIT("TAGS\1red\2"));
+    assert_true(deflate_zlib(1, buf_str(&entries), &body));
+    buf_printf(&properties, "TAGS\1red\2CLUSTER\1C\2INNER_NUM\1%d\2", each);
+    for (int i = 0; i < batches; i++) {
+        const struct msg m = {.topic = STR_LIT("T"),
+                              .body = str_make((const char *)body.data, body.len - 5 * is_damaged),
+                              .properties = buf_str(&properties),
+                              .sys_flag = MSG_FLAG_COMPRESSED | MSG_FLAG_INNER_BATCH | MSG_FLAG_NEED_UNWRAP,
+                              .queue_offset = base + i * each,
+                              .born_host.addr_len = 4,
+                              .store_host.addr_len = 4};
+        msg_encode(buf_extend(&r->records, msg_record_size(&m)), &m);
+    }
+    snprintf(r->fields, sizeof r->fields, "suggestWhichBrokerId=0 minOffset=0 maxOffset=99999 nextBeginOffset=%d",
+             base + batches * each);
+    answers[n_responses - 1].raw = buf_str(&r->records);
+    buf_free(&entries);
+    buf_free(&body);
+    buf_free(&properties);
+}
+
 static void note_pulling(struct core *c, void *has_pulled)
 {
     *(bool *)has_pulled = !list_empty(&k->queues) && LIST_ENTRY(k->queues.next, struct process_queue, node)->pulled_ms;
@@ -284,6 +313,70 @@ static void a_slow_connection_gets_usual_pulls(void **state)
 
 #define T(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
+/* ---- compressed batches ---- */
+
+static void a_batch_is_taken_from_the_pulled_offset_on(void **state)
+{
+    responds(0, 5, 9000, false);
+    responds_with_batches(5, 0, 2, 10, 600, false);
+    start("pullThresholdForQueue", "200");
+    await_received(20);
+    poll_some(5);
+    for (int offset = 5; offset < 20; offset++) {
+        crocket_message *m;
+        size_t size;
+        assert_int_equal(crocket_poll(k, &m, 1, 0, NULL), 1);
+        assert_int_equal(crocket_message_offset(m), offset);
+        assert_int_equal(crocket_message_flag(m), offset % 10);
+        assert_non_null(crocket_message_body(m, &size));
+        assert_int_equal(size, 600);
+        assert_string_equal(crocket_message_get(m, "CLUSTER"), "C");
+        assert_null(crocket_message_get(m, "INNER_NUM"));
+        crocket_message_free(m);
+    }
+    end_consumer();
+}
+
+static void batches_that_expand_stay_within_the_size_limit(void **state)
+{
+    responds_with_batches(0, 0, 10, 40, LARGE_BODY, false);
+    responds_with_batches(80, 80, 1, 40, 1, false);
+    start("pullThresholdSizeForQueue", "1");
+    await_received(80);
+    poll_some(80);
+    assert_int_equal(crocket_poll(k, NULL, 0, 0, NULL), 0);
+    await_received(120);
+    end_consumer();
+}
+
+static void a_full_queue_leaves_the_rest_of_a_long_batch(void **state)
+{
+    responds_with_batches(0, 0, 1, 1500, 1, false);
+    responds_with_batches(1024, 0, 1, 1500, 1, false);
+    start("pullThresholdForQueue", "200");
+    await_received(1024);
+    poll_some(1024);
+    await_received(1500);
+    end_consumer();
+}
+
+static void the_broker_is_asked_to_unpack_what_the_client_cannot(void **state)
+{
+    char unpacks[60];
+    responds_with_batches(0, 0, 1, 10, 1, true);
+    snprintf(unpacks, sizeof unpacks, "sysFlag=%d ", PULL_SUSPEND | PULL_SUBSCRIPTION | PULL_UNPACKS);
+    answers[0].having = unpacks;
+    responds(0, 10, 10, false);
+    start("pullThresholdForQueue", "200");
+    for (int ms = 0; ms < PATIENCE_MS && k->counts.received < 10; ms++) { /* a failed pull is followed by a pause */
+        clock_forward(1);
+        usleep(1000);
+    }
+    await_received(10);
+    end_consumer();
+    assert_true(strstr((const char *)server.asked.data, unpacks) || !deflate_can(DEFLATE_ZSTD));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -295,6 +388,10 @@ int main(void)
         T(compressed_messages_stay_within_the_memory),
         T(large_pulls_leave_room_on_their_connection),
         T(a_slow_connection_gets_usual_pulls),
+        T(a_batch_is_taken_from_the_pulled_offset_on),
+        T(batches_that_expand_stay_within_the_size_limit),
+        T(a_full_queue_leaves_the_rest_of_a_long_batch),
+        T(the_broker_is_asked_to_unpack_what_the_client_cannot),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
