@@ -334,13 +334,29 @@ static void go(struct line *l)
     }
 }
 
+static void send_due(struct net_loop *loop, struct lines *all)
+{
+    size_t compressed = 0;
+    while (!list_empty(&all->due) && compressed < STREAM_ROUND_BYTES) {
+        struct line *l = LIST_ENTRY(list_pop(&all->due), struct line, turn);
+        const struct line_request *r = LIST_ENTRY(l->waiting.next, struct line_request, node);
+        compressed += r->tag ? r->bytes : 0;
+        go(l);
+    }
+    if (!list_empty(&all->due))
+        net_timer_set(loop, &all->next_round, 0);
+}
+
+static void next_round_begins(struct net_loop *loop, struct net_timer *t)
+{
+    send_due(loop, LIST_ENTRY(t, struct lines, next_round));
+}
+
 static void round_ends(struct net_loop *loop, struct net_task *t)
 {
     struct lines *all = LIST_ENTRY(t, struct lines, task);
-    LIST_POP_EACH(l, &all->due, struct line, turn)
-    {
-        go(l);
-    }
+    if (all->next_round.heap_index == 0)
+        send_due(loop, all);
     all->posted = false;
 }
 
@@ -462,14 +478,15 @@ bool line_take(crocket_producer *p, struct route *now, const struct submission *
 
 void lines_init(struct lines *all)
 {
-    *all = (struct lines){.task.fn = round_ends};
+    *all = (struct lines){.task.fn = round_ends, .next_round.fn = next_round_begins};
     list_init(&all->all);
     list_init(&all->due);
     list_init(&all->blocked);
 }
 
-void lines_free(struct lines *all)
+void lines_free(struct lines *all, struct net_loop *loop)
 {
+    net_timer_cancel(loop, &all->next_round);
     assert(!all->posted && list_empty(&all->all)); /* the task runs before any of its messages is reported */
     map_free(&all->topics, NULL);
 }

@@ -29,10 +29,11 @@ struct lines {
     struct list blocked;  /* those that wait for a sequence to end */
     struct net_task task; /* runs at the end of the round */
     bool posted;
+    struct net_timer next_round; /* runs while batches of stream topics are left in `due` */
 };
 
 void lines_init(struct lines *all);
-void lines_free(struct lines *all);
+void lines_free(struct lines *all, struct net_loop *loop);
 
 /* Adds a submission to the line of its key. in_flight: messages of the producer. Returns false if it needs a send. */
 bool line_take(crocket_producer *p, struct route *r, const struct submission *one, int64_t in_flight);

@@ -108,7 +108,9 @@ struct packs {
     size_t sent;          /* how many are in flight */
     struct net_task task; /* runs at the end of the round */
     bool posted;
-    int64_t in_flight; /* messages of the producer, when it took the last submission */
+    struct net_timer next_round; /* runs while batches of stream topics are left in `due` */
+    size_t closed;               /* how many of `due` take no more messages */
+    int64_t in_flight;           /* messages of the producer, when it took the last submission */
 };
 
 void packs_init(struct packs *all);
@@ -121,6 +123,6 @@ bool pack_take_submission(const struct attempt *first, struct route_sending *top
 /* Sends what is collected for the queue, so that a message that leaves alone does not overtake it. */
 void pack_flush(struct packs *all, const crocket_queue *queue);
 /* Separates packs from a producer that is freed. */
-void packs_forget(struct packs *all);
+void packs_forget(struct packs *all, struct net_loop *loop);
 
 #endif

@@ -6,6 +6,9 @@
  * The batch carries the tag, because RocketMQ's broker filters by the record. Each message has it too, because Java's
  * client filters by the message.
  *
+ * Compressing a full window at once would keep the event loop from its responses. So a round compresses only about
+ * STREAM_ROUND_BYTES, and further batches stay due for the next one.
+ *
  * A broker that refuses a batch for good has stored nothing. Its messages are then sent again without losing a try, and
  * the topic gets plain packs for a while.
  *
@@ -20,6 +23,7 @@
 struct pack_request;
 
 enum { STREAM_MESSAGES_MAX = 1024 }; /* of one batch; PACK_BYTES_MAX limits its size, and so the time to compress it */
+enum { STREAM_ROUND_BYTES = 200 * 1024 }; /* less than a full batch, which takes about a millisecond */
 
 bool stream_takes_batches(const struct route_sending *topic, struct core *core);
 void stream_note_refusal(struct route_sending *topic, struct core *core);
