@@ -332,6 +332,9 @@ static void a_batch_is_taken_from_the_pulled_offset_on(void **state)
         assert_int_equal(size, 600);
         assert_string_equal(crocket_message_get(m, "CLUSTER"), "C");
         assert_null(crocket_message_get(m, "INNER_NUM"));
+        assert_true(crocket_message_set(m, CROCKET_TAG, "blue")); /* the batch has the old one, too */
+        assert_string_equal(crocket_message_get(m, CROCKET_TAG), "blue");
+        assert_string_equal(crocket_message_get(m, "CLUSTER"), "C");
         crocket_message_free(m);
     }
     end_consumer();
