@@ -1,7 +1,7 @@
 /* ZSTD and LZ4, as Java's clients write them: streams that may lack the size of their content. */
 #include "base/codec/inflate.h"
 
-enum { FIRST_TIMES = 4, FIRST_MORE = 4096 };
+enum { FIRST_TIMES = 4, FIRST_MORE = 4096, STATED_MAX = 1 << 20 };
 
 /* Doubles the room in out. Returns false, with the reason in *why, when out of memory or at the limit `max`. */
 __attribute__((unused)) static bool more_room(struct buf *out, struct str packed, size_t max, enum inflate_result *why)
@@ -19,6 +19,10 @@ static enum inflate_result unpack_zstd(ZSTD_DStream *d, struct str packed, size_
 {
     ZSTD_inBuffer in = {packed.ptr, packed.len, 0};
     enum inflate_result why;
+    /* With room for all of it, zstd needs no window of its own, and copies nothing. The size is only the sender's claim. */
+    const unsigned long long stated = ZSTD_getFrameContentSize(packed.ptr, packed.len);
+    if (stated <= max && stated <= STATED_MAX && !buf_reserve(out, (size_t)stated))
+        return INFLATE_NO_MEMORY;
     while (more_room(out, packed, max, &why)) {
         ZSTD_outBuffer to = {out->data + out->len, out->cap - out->len, 0};
         to.size = to.size < max - out->len ? to.size : max - out->len;
