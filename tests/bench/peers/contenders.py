@@ -41,7 +41,7 @@ class Contender:
         else:
             self.system.prepare(work.synchronous_flush)
             if work.arguments:
-                self.system.new_topic()
+                self.system.new_topic(bool(work.events))
 
     def measure(self, work: Work, linger: int | None, seconds: float) -> Figures:
         if work is START:

@@ -95,9 +95,13 @@ class System:
             self.launch()
             self.start_ms = (time.monotonic() - self.launched) * 1000
 
-    def new_topic(self) -> None:
+    def create_for_events(self, topic: str) -> None:
+        """Creates a topic as the system's manual advises for many small events."""
+        self.create(topic)
+
+    def new_topic(self, is_for_events: bool = False) -> None:
         self.topic = f"bench{next(self.numbers)}"
-        self.create(self.topic)
+        (self.create_for_events if is_for_events else self.create)(self.topic)
 
     def evict(self) -> None:
         """Leaves its messages only on the disk."""
@@ -202,6 +206,10 @@ class Crocket(Remoting):
             host.wait_until("all replicas to be in sync", self.is_in_sync)
         else:
             self.await_send()
+
+    def create_for_events(self, topic: str) -> None:
+        self.tool("create", "topic", topic, "--stream")
+        self.create(topic)
 
     def is_in_sync(self) -> bool:
         """A master does not wait for a replica that is not, and would be measured with less work."""
@@ -372,9 +380,9 @@ class Kafka(System):
             self.await_port(port)
         self.create("first", streams=1)
 
-    def new_topic(self) -> None:
+    def new_topic(self, is_for_events: bool = False) -> None:
         self.empty()  # of the partitions of earlier measurements, for the same reason
-        super().new_topic()
+        super().new_topic(is_for_events)
 
     def create(self, topic: str, streams: int = 8) -> None:
         flush = "sync" if self.synchronous_flush else "async"
