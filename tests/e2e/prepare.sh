@@ -32,6 +32,7 @@ python_install $clib_python_home $clib_python_files/requirements.txt;${E}wheel|$
 python_install $E2E_BUILD/collector $E2E_DIR/metrics/requirements.txt;${E}metrics
 python_install $celery_home $E2E_DIR/celery/requirements.txt;${E}celery
 applications java4 java5 spring go java-sdk go-sdk python-sdk node;campaign(-long)?/clients.*|asan/clients
+applications $COMPRESSED_ROWS;${L}compressed
 applications spring-async go-sdk-5.1.2 rust;campaign-long/clients.*
 END
 }

@@ -58,6 +58,7 @@
 #   retention slow consumers behind messages that expire; a purge over the death of the master
 #   timer     messages with a delivery time over stops and kill -9
 #   stream    batch topics and light message queues, and one store directory with both opened in turn by Java and the server under test
+#   compressed  a stream topic with libcrocket's compressed batches, read by every client and from RocketMQ's broker
 #   compaction  topics that keep the newest message of each key, over stops and deaths, and by both servers in turn
 #   tier      tiered storage in a folder and on an S3 server that breaks; a broker loses its disk
 #   restart   every feature with a restart in its middle: kill -9, from Java to the server under test and back

@@ -7,6 +7,8 @@ applications, it looks at no status.
 
 In the first two groups it works for $JOB_S seconds on each message after "got". Simple consumers and HTTP then receive single messages,
 add that time to the invisible time, and go on receiving meanwhile.
+
+The applications of CHOOSY know two more variables, which apply to the group PLAIN: it subscribes to the tag $TAG, and fails once on the body $FAILS.
 """
 
 import os
@@ -61,6 +63,7 @@ CLIENTS = {
     "python": Client(NAMES, (sys.executable, "-B", f"{SOURCES}/client.py", "crocket")),
     "http": Client(HTTP, (sys.executable, "-B", f"{SOURCES}/client.py", "http")),
 }
+CHOOSY = "java4", "java5", "go", "java-sdk", "python-sdk", "python", "http"
 
 
 def build(row):

@@ -1,7 +1,9 @@
 /*
  * Sends count messages, as Java's Produce does, so that Java's ConsumeAll can check each byte.
  *
- * namesrv= topic= count= first=0 kind=async (or sync, oneway, batch, delayed), and any setting of the library
+ * namesrv= topic= count= first=0 kind=async (or sync, oneway, batch, delayed, tags), and any setting of the library
+ *
+ * kind=tags is async, but sends all messages of one tag before those of the next.
  *
  * With kind=keep it goes on for `seconds` while servers come and go, as Java's KeepSending, and writes the numbers of the messages that
  * were acknowledged to the file `acked`. It sends at most `rate` messages a second, if that is given, and also ends with SIGTERM.
@@ -56,6 +58,17 @@ static void send_batches(crocket_producer *p, const char *topic, long first, lon
         while (n)
             crocket_message_free(m[--n]);
     }
+}
+
+static void send_by_tags(crocket_producer *p, const char *topic, long first, long count)
+{
+    enum { TAGS = 3 };
+    for (long tag = 0; tag < TAGS; tag++)
+        for (long id = first + tag; id < first + count; id += TAGS) {
+            crocket_message *m = numbered_message(topic, id);
+            send_one(p, "async", m);
+            crocket_message_free(m);
+        }
 }
 
 static void stop(int signal)
@@ -118,6 +131,8 @@ int main(int argc, char **argv)
     }
     if (strcmp(kind, "batch") == 0) {
         send_batches(p, topic, first, count);
+    } else if (strcmp(kind, "tags") == 0) {
+        send_by_tags(p, topic, first, count);
     } else {
         for (long id = first; id < first + count; id++) {
             crocket_message *m = numbered_message(topic, id);

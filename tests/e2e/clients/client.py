@@ -8,6 +8,8 @@ from threading import Thread
 library, address, plain, ordered, simple = sys.argv[1:]
 KEYS = os.environ["ROCKETMQ_ACCESS_KEY"], os.environ["ROCKETMQ_SECRET_KEY"]
 JOB_S = int(os.environ["JOB_S"])
+TAGS = {plain: os.environ.get("TAG", "*"), ordered: "*"}
+failures = {(os.environ.get("FAILS"), plain): True}
 
 
 def say(*words):
@@ -15,8 +17,10 @@ def say(*words):
 
 
 def handle(body, group):
+    """Returns whether it has succeeded."""
     say("got", body, group)
     time.sleep(JOB_S)
+    return not failures.pop((body, group), False)
 
 
 def for_ever(work, *arguments):
@@ -36,8 +40,7 @@ def with_sdk():
 
     class Listener(sdk.MessageListener):
         def consume(self, message):
-            handle(message.body.decode(), message.topic)
-            return sdk.ConsumeResult.SUCCESS
+            return sdk.ConsumeResult.SUCCESS if handle(message.body.decode(), message.topic) else sdk.ConsumeResult.FAILURE
 
     def receive():
         for message in consumer.receive(32, 15) or ():
@@ -53,7 +56,7 @@ def with_sdk():
 
     server = sdk.ClientConfiguration(address, sdk.Credentials(*KEYS))
     consumer, producer = sdk.SimpleConsumer(server, simple, {plain: sdk.FilterExpression()}), sdk.Producer(server, (plain, ordered))
-    for client in consumer, producer, *(sdk.PushConsumer(server, topic, Listener(), {topic: sdk.FilterExpression()}) for topic in (plain, ordered)):
+    for client in consumer, producer, *(sdk.PushConsumer(server, topic, Listener(), {topic: sdk.FilterExpression(TAGS[topic])}) for topic in (plain, ordered)):
         client.startup()
     for_ever(receive)
     return send
@@ -63,7 +66,7 @@ def with_crocket():
     from crocket import Consumer, Message, Producer
 
     def receive(consumer):
-        if JOB_S:  # a loop would run one job at a time
+        if JOB_S or "FAILS" in os.environ:  # a loop would run one job at a time, and has no result
             consumer.consume(lambda message: handle(message.body.decode(), message.topic))
             consumer.wait()
         else:
@@ -72,7 +75,9 @@ def with_crocket():
 
     os.environ["NAMESRV_ADDR"] = address
     for topic in plain, ordered:
-        for_ever(receive, Consumer(topic, topic, orderly=topic == ordered))
+        member = Consumer(topic, orderly=topic == ordered)
+        member.subscribe(topic, TAGS[topic])
+        for_ever(receive, member)
     producer = Producer()
     return lambda topic, body, key: producer.send(Message(topic, body, sharding_key=key))
 
@@ -100,11 +105,14 @@ def with_http():
                     connection.close()
 
     def work(client, topic, message):
-        handle(message["body"], topic)
-        client.acknowledge(topic, topic, message["handle"])
+        if handle(message["body"], topic):
+            client.acknowledge(topic, topic, message["handle"])
+        else:
+            client.hide(topic, topic, message["handle"], 0)
 
     def receive(client, topic):
-        for message in client.take(topic, topic, max=1 if JOB_S else 16, wait=3, invisible=15 + JOB_S):
+        tag = {} if TAGS[topic] == "*" else dict(tag=TAGS[topic])
+        for message in client.take(topic, topic, max=1 if JOB_S else 16, wait=3, invisible=15 + JOB_S, **tag):
             if JOB_S:
                 Thread(target=work, args=(client, topic, message)).start()
             else:

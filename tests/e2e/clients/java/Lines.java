@@ -1,11 +1,15 @@
 import java.io.BufferedReader;
 import java.io.InputStreamReader;
 import java.util.concurrent.Executors;
+import java.util.concurrent.atomic.AtomicBoolean;
 
 /** The input and output of an application (harness/applications.py). */
 class Lines {
     static final String USER = System.getenv("ROCKETMQ_ACCESS_KEY"), SECRET = System.getenv("ROCKETMQ_SECRET_KEY");
     static final long JOB_S = Long.parseLong(System.getenv("JOB_S"));
+
+    static final String TAG = System.getenv().getOrDefault("TAG", "*");
+    static final AtomicBoolean hasFailed = new AtomicBoolean();
 
     interface Sender {
         void send(String body, String key) throws Exception;
@@ -22,6 +26,10 @@ class Lines {
         } catch (InterruptedException e) {
             throw new IllegalStateException(e);
         }
+    }
+
+    static boolean fails(String body) {
+        return body.equals(System.getenv("FAILS")) && !hasFailed.getAndSet(true);
     }
 
     static void serve(Sender sender) {

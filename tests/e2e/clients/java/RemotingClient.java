@@ -12,11 +12,12 @@ public class RemotingClient {
         for (String topic : new String[] {args[1], args[2]}) {
             var consumer = new DefaultMQPushConsumer(user);
             consumer.setConsumerGroup(topic);
-            consumer.subscribe(topic, "*");
+            consumer.subscribe(topic, topic.equals(args[1]) ? Lines.TAG : "*");
             if (topic.equals(args[1])) {
                 consumer.registerMessageListener((MessageListenerConcurrently) (messages, context) -> {
-                    Lines.handle(topic, new String(messages.get(0).getBody()));
-                    return ConsumeConcurrentlyStatus.CONSUME_SUCCESS;
+                    var body = new String(messages.get(0).getBody());
+                    Lines.handle(topic, body);
+                    return Lines.fails(body) ? ConsumeConcurrentlyStatus.RECONSUME_LATER : ConsumeConcurrentlyStatus.CONSUME_SUCCESS;
                 });
             } else {
                 consumer.registerMessageListener((MessageListenerOrderly) (messages, context) -> {

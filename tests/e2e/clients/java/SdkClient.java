@@ -11,10 +11,12 @@ public class SdkClient {
         var server = ClientConfiguration.newBuilder().setEndpoints(args[0])
             .setCredentialProvider(new StaticSessionCredentialsProvider(Lines.USER, Lines.SECRET)).build();
         for (String topic : new String[] {args[1], args[2]}) {
+            boolean isPlain = topic.equals(args[1]);
             sdk.newPushConsumerBuilder().setClientConfiguration(server).setConsumerGroup(topic)
-                .setSubscriptionExpressions(Map.of(topic, FilterExpression.SUB_ALL)).setMessageListener(message -> {
-                    Lines.handle(topic, StandardCharsets.UTF_8.decode(message.getBody()));
-                    return ConsumeResult.SUCCESS;
+                .setSubscriptionExpressions(Map.of(topic, new FilterExpression(isPlain ? Lines.TAG : "*"))).setMessageListener(message -> {
+                    var body = StandardCharsets.UTF_8.decode(message.getBody()).toString();
+                    Lines.handle(topic, body);
+                    return isPlain && Lines.fails(body) ? ConsumeResult.FAILURE : ConsumeResult.SUCCESS;
                 }).build();
         }
         var simple = sdk.newSimpleConsumerBuilder().setClientConfiguration(server).setConsumerGroup(args[3]).setAwaitDuration(Duration.ofSeconds(20))

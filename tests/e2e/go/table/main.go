@@ -27,9 +27,16 @@ func main() {
 		topic := topics[i]
 		c, err := rocketmq.NewPushConsumer(consumer.WithNameServer(names), consumer.WithGroupName(topic), consumer.WithCredentials(user), consumer.WithConsumerOrder(i == 1))
 		must(err)
-		must(c.Subscribe(topic, consumer.MessageSelector{}, func(_ context.Context, messages ...*primitive.MessageExt) (consumer.ConsumeResult, error) {
+		var tags consumer.MessageSelector
+		if tag := os.Getenv("TAG"); i == 0 && tag != "" {
+			tags = consumer.MessageSelector{Type: consumer.TAG, Expression: tag}
+		}
+		must(c.Subscribe(topic, tags, func(_ context.Context, messages ...*primitive.MessageExt) (consumer.ConsumeResult, error) {
 			fmt.Println("@ got", string(messages[0].Body), topic)
 			time.Sleep(job)
+			if i == 0 && string(messages[0].Body) == os.Getenv("FAILS") && messages[0].ReconsumeTimes == 0 {
+				return consumer.ConsumeRetryLater, nil
+			}
 			return consumer.ConsumeSuccess, nil
 		}))
 		must(c.Start())
