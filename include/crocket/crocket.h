@@ -174,7 +174,8 @@ CROCKET_API const crocket_queue *crocket_message_queue(const crocket_message *me
 CROCKET_API const crocket_queue *crocket_message_stored_queue(const crocket_message *message);
 /* Returns the message's offset in the queue that stores it; -1 before the message was sent. */
 CROCKET_API int64_t crocket_message_offset(const crocket_message *message);
-/* Returns the id by which tools find the message on its broker; NULL if it is not known yet. */
+/* Returns the id by which tools find the message on its broker; NULL if it is not known yet. On a stream topic, the
+ * messages of a batch share it. */
 CROCKET_API const char *crocket_message_offset_id(const crocket_message *message);
 /* Returns the handle for crocket_recall; NULL if the message is not delayed, or if its broker has
  * recallMessageEnable=false. A broker of Java gives a handle in that case too, and refuses the recall. */
