@@ -179,7 +179,7 @@ static const char *take_messages(struct process_queue *q, const struct rem_comma
         const bool is_batch = (v.m.sys_flag & BATCH) == BATCH;
         why = is_batch ? take_batch(q, &v.m) : take_next(q, &v.m, false);
         /* The size of a response says nothing about what its batches expand to. The rest is pulled again, also that of
- * a batch at which take_batch has stopped. */
+         * a batch at which take_batch has stopped. */
         if (is_batch && why == NULL && q->next_offset > from && process_queue_is_full(q, &q->k->limits))
             return NULL;
     }

@@ -47,7 +47,7 @@ def prepare(row):
 
 def check(row):
     environment = os.environ | dict(ROCKETMQ_ACCESS_KEY="shop", ROCKETMQ_SECRET_KEY="shop-secret", TAG="green", FAILS=str(FAILS))
-    application = Application(row, row, ["127.0.0.1"], f"{folder}/{row}", environment, 0, PORTS[CLIENTS[row].port])
+    application = Application(row, row, ["127.0.0.1"], f"{folder}/application-{row}", environment, 0, PORTS[CLIENTS[row].port])
     wanted = {group: list(range(MESSAGES)) for group in application.groups}
     if row in CHOOSY:
         wanted[application.plain] = sorted([FAILS, *(n for n in range(MESSAGES) if tag_of(n) == "green")])

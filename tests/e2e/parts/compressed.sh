@@ -66,13 +66,15 @@ compressed_applications() {
             python3 -B "$E2E_DIR/compressed/proof.py" "$E2E_WORK" "$GRPC_PORT" $((GRPC_PORT + 1)) "$@"
 }
 
+compressed_build_older() {
+    local CROCKET=$CROCKET_OLDER
+    clib_build consume && ldd "$E2E_WORK/clib-consume" | grep -F "$(dirname "$CROCKET")/libcrocket"
+}
+
 compressed_older_library() {
     [ -n "${CROCKET_OLDER:-}" ] || { skip 'compressed: the older libcrocket' 'no released executable in CROCKET_OLDER'; return; }
-    local LD_LIBRARY_PATH
-    LD_LIBRARY_PATH=$(dirname "$CROCKET_OLDER")
-    export LD_LIBRARY_PATH
-    step 'compressed: the older libcrocket is loaded' sh -c 'ldd "$0" | grep -F "$LD_LIBRARY_PATH/libcrocket"' "$E2E_WORK/clib-consume" &&
-        compressed_in_c 'compressed: the older libcrocket' older
+    step 'compressed: a consumer is built with the older libcrocket' compressed_build_older && compressed_in_c 'compressed: the older libcrocket' older
+    clib_build consume
 }
 
 quick_compressed() {
