@@ -1411,7 +1411,7 @@ components:
     size: {name: size, in: query, schema: {type: integer, default: 25, maximum: 200}}
     key: {name: key, in: query, description: One of its KEYS, schema: {type: string}}
     tag: {name: tag, in: query, description: "A tag, or several: a || b", schema: {type: string}}
-    field: {name: field, in: query, description: "A value in a JSON body, such as customer.id=17; without = any value", schema: {type: string}}
+    field: {name: field, in: query, description: "A value in a JSON body, such as customer.id=17 or items.0.sku=A-1. Without an index any item of an array, and without = any value", schema: {type: string}}
     text: {name: text, in: query, description: Part of the body, schema: {type: string}}
   responses:
     DeadSelection:

@@ -2,6 +2,7 @@
 
 import json
 import os
+from urllib.parse import quote
 
 from harness.brokers import SMALL
 from harness.machines import until
@@ -27,5 +28,13 @@ crocket("create group idle")
 servers.spawn("consumer", "consume many -g working")
 until(lambda: items("groups?sort=-clients", "name") == ["working", "idle"], 60, "the group with a client comes first")
 
-for field, found in {"customer.id=17": [0], "id=17": [2], "paid=true": [0], "customer.name=a=b": [1], "customer": [0, 1], "customer.id=": [], "paid.id": []}.items():
+for field, found in {"customer.id=17": [0], "id=17": [2, 3], "paid=true": [0], "customer.name=a=b": [1], "customer": [0, 1], "customer.id=": [], "paid.id": []}.items():
     assert sorted(map(ORDERS.index, items(f"messages?topic=orders&field={field}", "text"))) == found, field
+
+CART = '{"items":[{"sku":"A-1"},{"sku":"B-2"}],"tags":["red"],"note":null,"total":19.90,"id":9007199254740993}'
+crocket("send carts -q", input=CART)
+FOUND = 'items.0.sku=A-1 items[1].sku=B-2 items.sku=B-2 items[].sku=B-2 items[*].sku="B-2" tags=red note=null total=19.9 id=9007199254740993'
+MISSED = 'items.1.sku=A-1 items.2 sku=A-1 tags=re total=19.91 total="19.90" id=9007199254740992'
+for fields, found in (FOUND, [CART]), (MISSED, []):
+    for field in fields.split():
+        assert items(f"messages?topic=carts&field={quote(field)}", "text") == found, field

@@ -172,6 +172,7 @@ void health_free(struct health_watch *h); /* accepts NULL; call it when no reque
 
 /* Most bytes of a message body in the API's answers: in a list of messages, and for a single message. */
 enum { API_BODY = 64 * 1024, API_BODY_WHOLE = 8 << 20 };
+enum { API_UNPACKED_MAX = 16 << 20 }; /* a larger compressed body is shown and searched as it is stored */
 
 /* Writes a message as JSON. The body is the member "text", or "binary" in base64 if it is not text. If it is longer
  * than `most` bytes, only its beginning is written, with "cut": true. */
@@ -189,6 +190,7 @@ struct api_wish {
     struct str key, text, field;
 };
 struct api_wish api_wish(struct api *a);
+bool api_has_wish(const struct api_wish *wish);
 bool api_is_wanted(const struct api_wish *wish, const struct msg *m);
 
 /* Finds a message by its offset id or the client's id. If several have the id, takes the newest. Returns -1 and sets

@@ -1,14 +1,11 @@
 #include "serve/console/api/api.h"
 
 #include "base/codec/base64.h"
-#include "base/json/json_skim.h"
 #include "client/message/pull.h"
 #include "message/first_time.h"
 #include "message/unpack.h"
 
 #include <strings.h>
-
-enum { UNPACKED_MAX = 16 << 20, FIELD_NODES_MAX = 100000 };
 
 bool api_is_text(struct str body)
 {
@@ -25,7 +22,7 @@ static void write_body(struct jw *w, const struct msg *m, size_t most)
 {
     struct buf plain = {0}, base64 = {0};
     struct str body = m->body;
-    if ((m->sys_flag & MSG_FLAG_COMPRESSED) && msg_unpack(m, UNPACKED_MAX, &plain) == INFLATE_OK)
+    if ((m->sys_flag & MSG_FLAG_COMPRESSED) && msg_unpack(m, API_UNPACKED_MAX, &plain) == INFLATE_OK)
         body = buf_str(&plain);
     jw_ki64(w, "size", (int64_t)body.len);
     bool text = api_is_text(body);
@@ -68,48 +65,4 @@ void api_write_message(struct jw *w, const struct msg *m, struct str broker, siz
     write_properties(w, m->properties);
     write_body(w, m, most);
     jw_end_object(w);
-}
-
-/* ---- filter for messages ---- */
-
-struct api_wish api_wish(struct api *a)
-{
-    struct str tag = str_trim(api_param(a, "tag"));
-    return (struct api_wish){.tag = tag.len ? arena_strz(&a->client->arena, tag) : NULL,
-                             .key = str_trim(api_param(a, "key")),
-                             .text = api_param(a, "text"),
-                             .field = str_trim(api_param(a, "field"))};
-}
-
-static bool has_field(struct str body, struct str field)
-{
-    struct arena arena = {0};
-    struct str path, name;
-    const bool has_value = str_find(field, STR_LIT("=")) >= 0;
-    const struct json *at = json_parse_within(&arena, body, FIELD_NODES_MAX, IGNORED);
-    (void)str_split(&field, '=', &path);
-    while (at && str_item(&path, '.', &name)) {
-        const char *member = arena_strz(&arena, name);
-        at = member ? json_get(at, member) : NULL;
-    }
-    bool has = at && (!has_value || str_eq(json_text(at), str_trim(field)));
-    arena_free(&arena);
-    return has;
-}
-
-bool api_is_wanted(const struct api_wish *wish, const struct msg *m)
-{
-    struct buf plain = {0};
-    if (wish->tag && !msg_tag_wanted(str_from(wish->tag), m->properties))
-        return false;
-    if (wish->key.len && !msg_has_key(m->properties, wish->key))
-        return false;
-    if (wish->text.len == 0 && wish->field.len == 0)
-        return true;
-    bool packed = (m->sys_flag & MSG_FLAG_COMPRESSED) && msg_unpack(m, UNPACKED_MAX, &plain) == INFLATE_OK;
-    const struct str body = packed ? buf_str(&plain) : m->body;
-    bool wanted = (wish->text.len == 0 || str_find(body, wish->text) >= 0) &&
-                  (wish->field.len == 0 || has_field(body, wish->field));
-    buf_free(&plain);
-    return wanted;
 }
