@@ -597,19 +597,21 @@ paths:
   /api/messages:
     get:
       summary: Messages by id, by key, from an offset on, or the latest before a time
+      description: A message is listed only if it has all the terms. For the next page, repeat the call with `next` as `at`, or with `nextOffset` as `offset`.
       parameters:
         - {name: topic, in: query, required: true, schema: {type: string}, example: orders}
         - {name: id, in: query, description: The client's id or the offset id, schema: {type: string}}
-        - {name: whole, in: query, description: "1, together with an id: the whole body, even if long", schema: {type: integer}}
+        - {name: whole, in: query, description: "1, together with an id, or with an offset and size 1: the whole body, even if long", schema: {type: integer}}
         - {$ref: "#/components/parameters/key"}
         - {$ref: "#/components/parameters/tag"}
         - {$ref: "#/components/parameters/text"}
         - {$ref: "#/components/parameters/field"}
         - {name: from, in: query, description: Stored at this time or later, schema: {type: integer}, example: 1}
         - {name: to, in: query, description: Stored before this time, schema: {type: integer}}
-        - {name: broker, in: query, description: Together with queue and offset, schema: {type: string}}
+        - {name: broker, in: query, schema: {type: string}}
         - {name: queue, in: query, schema: {type: integer}}
-        - {name: offset, in: query, schema: {type: integer}}
+        - {name: offset, in: query, description: "From this offset on, in queue 0 unless another is named. A topic on several brokers needs the broker, too", schema: {type: integer}}
+        - {name: at, in: query, description: The `next` of the page before, schema: {type: string}}
         - {name: size, in: query, schema: {type: integer, default: 50, maximum: 200}}
       responses:
         "200":
@@ -622,7 +624,10 @@ paths:
                   items: {type: array, items: {$ref: "#/components/schemas/Message"}}
                   errors: {type: array, description: Errors of queues that could not be read, items: {type: string}}
                   forbidden: {type: boolean, description: The user may not read the messages}
-                  searchedTo: {type: integer, description: "The search took too long. It is complete back to this time; continue with to="}
+                  searchedTo: {type: integer, description: "The search took too long. It is complete back to this time"}
+                  next: {type: string, description: "Absent: there are no older messages in the queues that could be read"}
+                  nextOffset: {type: integer, description: "After a search from an offset. Absent: it has reached the end of the queue"}
+                  incomplete: {type: boolean, description: "More were found than any page lists: copies with one id, or delayed messages with one key"}
   /api/message/body:
     get:
       summary: The body of a message as a file, decompressed and otherwise unchanged
@@ -1409,7 +1414,7 @@ components:
     q: {name: q, in: query, description: Part of the name, schema: {type: string}}
     page: {name: page, in: query, schema: {type: integer, default: 0}}
     size: {name: size, in: query, schema: {type: integer, default: 25, maximum: 200}}
-    key: {name: key, in: query, description: One of its KEYS, schema: {type: string}}
+    key: {name: key, in: query, description: "One of its KEYS, or several with spaces between them", schema: {type: string}}
     tag: {name: tag, in: query, description: "A tag, or several: a || b", schema: {type: string}}
     field: {name: field, in: query, description: "A value in a JSON body, such as customer.id=17 or items.0.sku=A-1. Without an index any item of an array, and without = any value", schema: {type: string}}
     text: {name: text, in: query, description: Part of the body, schema: {type: string}}

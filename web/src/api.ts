@@ -246,6 +246,11 @@ export interface Messages {
   /** The user may not read the messages. */
   forbidden?: boolean;
   searchedTo?: number;
+  /** Where the next page begins: its `at`, or after a search from an offset its `offset`. */
+  next?: string;
+  nextOffset?: number;
+  /** More messages were found than any page lists. */
+  incomplete?: boolean;
 }
 
 /** Ranges of dead letters that have been resent; `to` is exclusive. */

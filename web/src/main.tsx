@@ -36,7 +36,7 @@ const pages: Record<string, PageRow> = {
   group: { tab: "groups", show: (_, given) => <GroupPage key={given("name")} name={given("name")} /> },
   messages: { tab: "messages", show: (place) => <Messages place={place} /> },
   tail: { tab: "tail", show: (place) => <TailPage place={place} /> },
-  dead: { tab: "dead", show: (_, given) => <DeadLetters key={given("group")} group={given("group")} to={given("to")} /> },
+  dead: { tab: "dead", show: (_, given) => <DeadLetters key={given("group")} group={given("group")} at={given("at")} /> },
   delayed: { tab: "delayed", show: (place) => <DelayedPage place={place} /> },
   discards: { tab: "discards", show: (_, given) => <DiscardsPage topic={given("topic")} group={given("group")} /> },
   trash: { tab: "trash", show: () => <TrashPage /> },

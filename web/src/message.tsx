@@ -8,10 +8,9 @@ import { bytes, count, time } from "./format";
 import { Errors, link, Loaded, Table, useAnswer } from "./parts";
 import { heldBy, t } from "./words";
 
-/** The end time for the next, older page. Further messages may have been stored in the same millisecond as the last one. */
-export function older(items: Message[]): number {
-  const [first = 0, last = 0] = [items[0]?.stored, items[items.length - 1]?.stored];
-  return first === last ? last : last + 1;
+/** Tells the messages of a list apart. Those of a batch can share their offset id. */
+export function placeOf(m: Message): string {
+  return `${m.offsetId} ${m.queue} ${m.offset}`;
 }
 
 const FAILURE = "__FAILURE_REASON";
@@ -141,8 +140,8 @@ function Details(props: { message: Message; children?: ComponentChildren }): JSX
   const [whole, setWhole] = useState<Message | undefined>();
   const m = whole ?? props.message;
   const load = async (): Promise<void> => {
-    const found = await get<Messages>("messages", { topic: m.topic, id: m.offsetId, whole: 1 });
-    setWhole(found.items[0]);
+    const found = await get<Messages>("messages", { topic: m.topic, whole: 1, ...(m.offset < 0 ? { id: m.offsetId } : { broker: m.broker, queue: m.queue, offset: m.offset, size: 1 }) });
+    setWhole(found.items.find((one) => m.offset < 0 || one.offset === m.offset));
   };
   return (
     <div>
@@ -197,7 +196,7 @@ export function Latest(props: { topic: string }): JSX.Element | null {
             {found.items.length > 0 && <Errors of={found} />}
             <ul class="latest">
               {found.items.map((m) => (
-                <li key={m.offsetId}>
+                <li key={placeOf(m)}>
                   <p><a href={link("messages", { topic, broker: m.broker, queue: m.queue, offset: m.offset, size: 1 })}>{time(m.stored)}</a><KeyAndTag message={m} /></p>
                   <PlainBody message={m} />
                 </li>

@@ -226,6 +226,8 @@ const chinese: Record<string, string> = {
   "The console's server does not respond. Age of this page's data": "控制台所在的服务器无响应。本页数据距今",
   "The console's server is unreachable": "控制台所在的服务器无响应",
   "No messages found": "没有找到消息",
+  "No messages found in the part that was searched": "已查询的部分中没有找到消息",
+  "More messages were found than can be listed. Narrow the search, for example by time": "找到的消息多于可列出的数量，请缩小查询范围，例如限定时间",
   "Your session has ended": "会话已结束",
   "loading": "加载中",
   "unreachable": "无响应",

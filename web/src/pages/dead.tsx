@@ -3,7 +3,7 @@ import type { JSX } from "preact";
 import type { GroupItem, Message, Messages, Page, Resent } from "../api";
 import { Form } from "../change";
 import { count } from "../format";
-import { older, One } from "../message";
+import { One, placeOf } from "../message";
 import { Errors, link, Loaded, Name, Table, useAnswer } from "../parts";
 import { t } from "../words";
 import { ByReason } from "./dead_reasons";
@@ -24,7 +24,7 @@ function Letters(props: { group: string; items: Message[] }): JSX.Element {
       {props.items.map((m) => {
         const again = runs.some((r) => r.broker === m.broker && r.queue === m.queue && r.from <= m.offset && m.offset < r.to);
         return (
-          <One key={m.offsetId} message={m} open={props.items.length === 1} note={again ? <span class="good">{t("Resent or dropped")}</span> : undefined}>
+          <One key={placeOf(m)} message={m} open={props.items.length === 1} note={again ? <span class="good">{t("Resent or dropped")}</span> : undefined}>
             <section>
               <h2>{t("Resend to the group")}</h2>
               <Form
@@ -63,28 +63,28 @@ function Having(): JSX.Element {
   );
 }
 
-function Of(props: { group: string; to: string }): JSX.Element {
-  const answer = useAnswer<Messages>("messages", { topic: `%DLQ%${props.group}`, size: SHOWN, to: props.to }, 0);
+function Of(props: { group: string; at: string }): JSX.Element {
+  const answer = useAnswer<Messages>("messages", { topic: `%DLQ%${props.group}`, size: SHOWN, at: props.at }, 0);
   return (
     <Loaded answer={answer}>
-      {({ items, errors = [], forbidden }) => (
+      {({ items, errors = [], forbidden, next }) => (
         <>
           <Errors of={{ errors, forbidden }} />
           {items.length === 0 ? errors.length === 0 && <p class="soft">{t("This group has no dead letters")}</p> : <Letters group={props.group} items={items} />}
-          {items.length === SHOWN && <p><a href={link("dead", { group: props.group, to: older(items) })}>{t("More messages")}</a></p>}
+          {next !== undefined && <p><a href={link("dead", { group: props.group, at: next })}>{t("More messages")}</a></p>}
         </>
       )}
     </Loaded>
   );
 }
 
-export function DeadLetters(props: { group: string; to: string }): JSX.Element {
+export function DeadLetters(props: { group: string; at: string }): JSX.Element {
   return (
     <>
       {props.group !== "" && <p><a href={link("dead")}>{t("Back to list")}</a></p>}
       <h1>{t("Dead letters")}{props.group !== "" && <> · <a href={link("group", { name: props.group })}>{props.group}</a></>}</h1>
       {props.group !== "" && <ByReason group={props.group} />}
-      {props.group === "" ? <Having /> : <Of key={props.to} group={props.group} to={props.to} />}
+      {props.group === "" ? <Having /> : <Of key={props.at} group={props.group} at={props.at} />}
     </>
   );
 }

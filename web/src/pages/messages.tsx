@@ -1,7 +1,7 @@
 import type { JSX } from "preact";
 import type { Messages as Found } from "../api";
 import { fieldOfTime, time, timeOfField } from "../format";
-import { older, One } from "../message";
+import { One, placeOf } from "../message";
 import { Errors, link, Loaded, TopicInput, useAnswer, type Place } from "../parts";
 import { t } from "../words";
 
@@ -46,14 +46,10 @@ function Search(props: { place: Place }): JSX.Element {
   );
 }
 
-/** The link to the next page; none after a search by id or key. */
+/** The link to the next page, if there is one. */
 function further(place: Place, found: Found): string | undefined {
-  const given = Object.fromEntries(place.given);
-  const last = found.items[found.items.length - 1];
-  if (found.searchedTo !== undefined) return link(place.page, { ...given, to: found.searchedTo });
-  if (last === undefined || given["id"] || given["key"]) return undefined;
-  if (given["offset"]) return link(place.page, { ...given, offset: last.offset + 1 });
-  return link(place.page, { ...given, to: older(found.items) });
+  if (found.next === undefined && found.nextOffset === undefined) return undefined;
+  return link(place.page, { ...Object.fromEntries(place.given), at: found.next, offset: found.nextOffset });
 }
 
 function Results(props: { place: Place }): JSX.Element {
@@ -62,13 +58,15 @@ function Results(props: { place: Place }): JSX.Element {
     <Loaded answer={answer}>
       {(found) => {
         const next = further(props.place, found);
+        const isPart = next !== undefined || props.place.given.has("at") || (found.errors ?? []).length > 0;
         return (
           <>
             <Errors of={found} />
-            {found.items.length === 0 && !found.forbidden && <p class="soft" role="status">{t("No messages found")}</p>}
-            {found.items.map((m) => <One key={m.offsetId} message={m} open={found.items.length === 1} />)}
+            {found.incomplete && <p class="note" role="status">{t("More messages were found than can be listed. Narrow the search, for example by time")}</p>}
+            {found.items.length === 0 && !found.forbidden && <p class="soft" role="status">{isPart ? t("No messages found in the part that was searched") : t("No messages found")}</p>}
+            {found.items.map((m) => <One key={placeOf(m)} message={m} open={found.items.length === 1} />)}
             {found.searchedTo !== undefined && <p class="note" role="status">{t("Searched back to")} {time(found.searchedTo)}</p>}
-            {next !== undefined && <p><a href={next}>{found.searchedTo !== undefined ? t("Continue") : t("More messages")}</a></p>}
+            {next !== undefined && <p><a href={next}>{found.searchedTo !== undefined || found.items.length === 0 ? t("Continue") : t("More messages")}</a></p>}
           </>
         );
       }}

@@ -193,6 +193,9 @@ struct api_wish api_wish(struct api *a);
 bool api_has_wish(const struct api_wish *wish);
 bool api_is_wanted(const struct api_wish *wish, const struct msg *m);
 
+/* Finds the offset of the first message that was stored at this time or later; without one, the end of the queue. */
+int api_offset_since(struct api *a, const struct rmq_queue *q, int64_t time_ms, int64_t *out, struct err *err);
+
 /* Finds a message by its offset id or the client's id. If several have the id, takes the newest. Returns -1 and sets
  * a->err if there is none. */
 int api_find_message(struct api *a, struct str topic, struct str id, struct rmq_found *out);
