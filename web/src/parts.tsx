@@ -6,6 +6,8 @@ import { count, share } from "./format";
 import { t } from "./words";
 
 const AGAIN_MS = 5000;
+/** In place of an interval: the request is repeated only after a change. With 0 it never is. */
+export const AFTER_CHANGES = -1;
 /** Characters of a text that stays on one line in a table. An address fits. */
 const SHORT = 21;
 const LINKS = 3;
@@ -29,7 +31,7 @@ export function useAnswer<T>(call: string, parameters: Parameters, againMs = AGA
     const ask = async (): Promise<void> => {
       const mine = ++turn;
       window.clearTimeout(timer);
-      if (!document.hidden) {
+      if (!document.hidden || mine === 1 || againMs <= 0) { // without an interval, nothing would ask once the page is visible
         try {
           const value = await get<T>(call, parameters);
           if (mine === turn) setAnswer({ value });
@@ -41,7 +43,7 @@ export function useAnswer<T>(call: string, parameters: Parameters, againMs = AGA
     };
     if (!keep) setAnswer({});
     void ask();
-    if (againMs > 0) asking.add(ask);
+    if (againMs !== 0) asking.add(ask);
     return () => {
       turn = -1;
       asking.delete(ask);
@@ -56,6 +58,17 @@ const asking = new Set<() => void>();
 /** So that the page shows a change at once. */
 export function askAgain(): void {
   for (const ask of asking) ask();
+}
+
+/** Returns a key for the results of a search, and the function that goes to one. The key also changes if the terms do not. */
+export function useSearch(place: Place): [key: string, search: (terms: Parameters) => void] {
+  const [turn, setTurn] = useState(0);
+  const search = (terms: Parameters): void => {
+    const before = location.hash;
+    location.hash = link(place.page, terms);
+    if (location.hash === before) setTurn(turn + 1);
+  };
+  return [`${turn} ${place.given.toString()}`, search];
 }
 
 export function link(page: string, parameters: Parameters = {}): string {

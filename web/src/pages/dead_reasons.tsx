@@ -4,7 +4,7 @@ import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
 import { post, type DeadReason, type DeadSelection, type Given } from "../api";
 import { mayChange } from "../change";
 import { count, time, timeOfField } from "../format";
-import { askAgain, Loaded, Table, useAnswer, type Column } from "../parts";
+import { AFTER_CHANGES, askAgain, Loaded, Table, useAnswer, type Column } from "../parts";
 import { t } from "../words";
 
 type Action = "resend" | "drop";
@@ -122,7 +122,7 @@ function Selection(props: { group: string; exact?: string; forget: () => void })
 }
 
 export function ByReason(props: { group: string }): JSX.Element {
-  const answer = useAnswer<DeadSelection>("dead-letters", { group: props.group }, 0);
+  const answer = useAnswer<DeadSelection>("dead-letters", { group: props.group }, AFTER_CHANGES);
   const [exact, setExact] = useState<string>();
   if (answer.forbidden) return <></>; // the list of messages says so
   return (

@@ -4,7 +4,7 @@ import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import { post, type Delayed, type DelayedList } from "../api";
 import { mayChange } from "../change";
 import { count, time } from "../format";
-import { askAgain, link, Loaded, Table, TopicInput, useAnswer, type Column, type Place } from "../parts";
+import { AFTER_CHANGES, askAgain, Loaded, Table, TopicInput, useAnswer, useSearch, type Column, type Place } from "../parts";
 import { t } from "../words";
 
 const STATES = { waiting: "Waiting", cancelled: "Cancelled", tooLate: "Too late", notCancellable: "Not cancellable", unknown: "Result unknown" };
@@ -65,7 +65,7 @@ function Cancellation(props: { topic: string; chosen: Delayed[]; close: () => vo
 }
 
 function Results(props: { topic: string; place: Place }): JSX.Element {
-  const answer = useAnswer<DelayedList>("delayed", Object.fromEntries(props.place.given), 0);
+  const answer = useAnswer<DelayedList>("delayed", Object.fromEntries(props.place.given), AFTER_CHANGES);
   const [chosen, choose] = useState<Delayed[]>();
   if (chosen !== undefined) return <Cancellation topic={props.topic} chosen={chosen} close={() => choose(undefined)} />;
   return (
@@ -87,18 +87,16 @@ function Results(props: { topic: string; place: Place }): JSX.Element {
 
 export function DelayedPage(props: { place: Place }): JSX.Element {
   const of = (name: string): string => props.place.given.get(name) ?? "";
+  const [asked, go] = useSearch(props.place);
   const search = (event: Event): void => {
     event.preventDefault();
     const fields = [...new FormData(event.currentTarget as HTMLFormElement)];
-    const wanted = link(props.place.page, Object.fromEntries(fields.map(([name, value]) => [name, String(value).trim()])));
-    if (wanted === location.hash) askAgain();
-    else location.hash = wanted;
+    go(Object.fromEntries(fields.map(([name, value]) => [name, String(value).trim()])));
   };
-  const asked = props.place.given.toString();
   return (
     <>
       <h1>{t("Delayed messages")}</h1>
-      <form role="search" key={`form ${asked}`} onSubmit={search}>
+      <form role="search" key={`form ${props.place.given.toString()}`} onSubmit={search}>
         <label>{t("Topic")}<TopicInput value={of("topic")} /></label>
         <label>{t("Key")}<input name="key" defaultValue={of("key")} /></label>
         <label>{t("Message id")}<input name="id" defaultValue={of("id")} /></label>

@@ -1,14 +1,14 @@
 import type { JSX } from "preact";
-import type { Messages as Found } from "../api";
+import type { Messages as Found, Parameters } from "../api";
 import { fieldOfTime, time, timeOfField } from "../format";
 import { One, placeOf } from "../message";
-import { Errors, link, Loaded, TopicInput, useAnswer, type Place } from "../parts";
+import { Errors, link, Loaded, TopicInput, useAnswer, useSearch, type Place } from "../parts";
 import { t } from "../words";
 
 const TEXTS = ["topic", "id", "key", "tag", "field", "text", "broker", "queue", "offset"] as const;
 const TIMES = ["from", "to"] as const;
 
-function Search(props: { place: Place }): JSX.Element {
+function Search(props: { place: Place; search: (terms: Parameters) => void }): JSX.Element {
   const of = (name: string): string => props.place.given.get(name) ?? "";
   const more = ["text", "from", "to", "broker", "queue", "offset"].some((name) => of(name) !== "");
   return (
@@ -19,7 +19,7 @@ function Search(props: { place: Place }): JSX.Element {
         event.preventDefault();
         const fields = new FormData(event.currentTarget as HTMLFormElement);
         const text = (name: string): string => String(fields.get(name) ?? "").trim();
-        location.hash = link(props.place.page, {
+        props.search({
           ...Object.fromEntries(TEXTS.map((name) => [name, text(name)])),
           ...Object.fromEntries(TIMES.map((name) => [name, timeOfField(text(name))])),
         });
@@ -76,11 +76,12 @@ function Results(props: { place: Place }): JSX.Element {
 
 export function Messages(props: { place: Place }): JSX.Element {
   const topic = props.place.given.get("topic") ?? "";
+  const [asked, search] = useSearch(props.place);
   return (
     <>
       <h1>{t("Messages")}</h1>
-      <Search place={props.place} />
-      {topic === "" ? <p class="soft">{t("Choose a topic")}</p> : <Results place={props.place} />}
+      <Search place={props.place} search={search} />
+      {topic === "" ? <p class="soft">{t("Choose a topic")}</p> : <Results key={asked} place={props.place} />}
     </>
   );
 }
