@@ -872,6 +872,7 @@ paths:
               additionalProperties: false
               properties:
                 topic: {type: string}
+                existing: {type: boolean, description: Refuses to create the topic}
                 body: {type: string}
                 tag: {type: string}
                 key: {type: string}

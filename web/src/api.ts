@@ -484,6 +484,9 @@ export function query(parameters: Parameters): string {
 /** The user lacks a permission. That is no fault. */
 export class Forbidden extends Error {}
 
+/** The topic or group does not exist. */
+export class Missing extends Error {}
+
 /** Throws the server's error text, which says what to do. */
 async function read<T>(answer: Response): Promise<T> {
   const body = await answer.text();
@@ -494,6 +497,7 @@ async function read<T>(answer: Response): Promise<T> {
     throw new Error(body.trim() || answer.statusText);
   }
   if (answer.status === 403) throw new Forbidden(value.error ?? answer.statusText);
+  if (answer.status === 404) throw new Missing(value.error ?? answer.statusText);
   if (!answer.ok) throw new Error(value.error ?? answer.statusText);
   return value;
 }

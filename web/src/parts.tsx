@@ -1,7 +1,7 @@
 /** Components shared by the pages. */
 import type { ComponentChildren, JSX } from "preact";
 import { useEffect, useState } from "preact/hooks";
-import { Forbidden, get, query, type Page, type Parameters } from "./api";
+import { Forbidden, get, Missing, query, type Page, type Parameters } from "./api";
 import { count, share } from "./format";
 import { t } from "./words";
 
@@ -16,6 +16,8 @@ export interface Answer<T> {
   value?: T;
   error?: string;
   forbidden?: boolean;
+  /** What was asked for does not exist, so an earlier answer does not count either. */
+  missing?: boolean;
 }
 
 /**
@@ -36,7 +38,8 @@ export function useAnswer<T>(call: string, parameters: Parameters, againMs = AGA
           const value = await get<T>(call, parameters);
           if (mine === turn) setAnswer({ value });
         } catch (error) {
-          if (mine === turn) setAnswer((last) => ({ ...last, error: (error as Error).message, forbidden: error instanceof Forbidden }));
+          const missing = error instanceof Missing;
+          if (mine === turn) setAnswer((last) => ({ value: missing ? undefined : last.value, error: (error as Error).message, forbidden: error instanceof Forbidden, missing }));
         }
       }
       if (mine === turn && againMs > 0) timer = window.setTimeout(ask, againMs);
@@ -100,10 +103,11 @@ export function Errors(props: { of: { errors?: string[]; forbidden?: boolean } }
   return <>{[...new Set(errors)].map((text) => <p class="alarm" role="alert">{text}</p>)}</>;
 }
 
-/** Shows an answer. An error does not hide the previous answer. */
-export function Loaded<T>(props: { answer: Answer<T>; children: (value: T) => ComponentChildren }): JSX.Element {
+/** Shows an answer. An error does not hide the previous answer. missing: what to say if its subject does not exist. */
+export function Loaded<T>(props: { answer: Answer<T>; missing?: ComponentChildren; children: (value: T) => ComponentChildren }): JSX.Element {
   const { value, error, forbidden } = props.answer;
   if (forbidden) return <Withheld why={error} />;
+  if (props.answer.missing && props.missing !== undefined) return <p class="remark" role="status">{props.missing}</p>;
   return (
     <>
       {error !== undefined && <p class="alarm" role="alert">{error}</p>}

@@ -66,7 +66,7 @@ function Having(): JSX.Element {
 function Of(props: { group: string; at: string }): JSX.Element {
   const answer = useAnswer<Messages>("messages", { topic: `%DLQ%${props.group}`, size: SHOWN, at: props.at }, 0);
   return (
-    <Loaded answer={answer}>
+    <Loaded answer={answer} missing={t("This group has no dead letters")}>
       {({ items, errors = [], forbidden, next }) => (
         <>
           <Errors of={{ errors, forbidden }} />

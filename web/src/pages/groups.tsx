@@ -240,7 +240,7 @@ function described(properties: Record<string, string> = {}): string {
 
 export function GroupPage(props: { name: string }): JSX.Element {
   const answer = useAnswer<Group>("group", { name: props.name });
-  const settings = useAnswer<GroupSettings>("group/settings", { name: props.name }, 10_000).value;
+  const { value: settings, missing } = useAnswer<GroupSettings>("group/settings", { name: props.name }, 10_000);
   const holders = useAnswer<Holders>("group/holders", { name: props.name }, 15_000).value?.clients ?? [];
   const told = (id: string): Holders["clients"][number] | undefined => holders.find((one) => one.id === id && one.crocketVersion !== undefined);
   return (
@@ -248,7 +248,7 @@ export function GroupPage(props: { name: string }): JSX.Element {
       <p><a href={link("groups")}>{t("Back to list")}</a></p>
       <h1><Name text={props.name} /><Badges of={{ ...answer.value, ...settings }} /></h1>
       <Loaded answer={answer}>
-        {(group) => (
+        {(group) => missing && group.queues.length + group.clients.length === 0 ? <p class="remark" role="status">{t("This group does not exist")}</p> : (
           <>
             {group.note !== undefined && <p class={group.queues.length > 0 ? "note" : "remark"}>{group.note}</p>}
             {group.clients.length === 0 && <p class={isStalled(group) ? "note" : "remark"}>{t("No client of this group is connected")}</p>}
@@ -258,7 +258,7 @@ export function GroupPage(props: { name: string }): JSX.Element {
             <Summary group={group} />
             {group.balance !== undefined && <Open name={group.name} balance={group.balance} />}
             {settings !== undefined && <ControlFacts of={settings} />}
-            <Changes group={group} settings={settings} />
+            {missing ? <p class="note">{t("This group does not exist, but brokers still have its offsets or clients")}</p> : <Changes group={group} settings={settings} />}
             <History wanted={wanted} subject={group.name} group={group.name} now={{ "group.lag": group.lag, "group.out": group.out, "group.acked": group.acked }} />
             <Lanes lanes={settings?.lanes ?? []} />
             <h2>{t("Queues")}</h2>

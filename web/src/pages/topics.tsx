@@ -8,6 +8,7 @@ import { History, type Wanted } from "../history";
 import { Latest } from "../message";
 import { link, List, Loaded, Name, Table, useAnswer, type Column, type Place } from "../parts";
 import { growth, RetentionChange, RetentionFacts, RetentionText, size } from "../retention";
+import { seesCluster } from "../session";
 import { Badges, Pause } from "../settings";
 import { t } from "../words";
 
@@ -103,7 +104,7 @@ function Changes(props: { topic: Topic }): JSX.Element {
       <Change<{ status: string; id: string }>
         title={t("Send a message")}
         call="message/send"
-        fixed={{ topic: name }}
+        fixed={{ topic: name, existing: true }}
         fields={[
           { name: "body", title: t("Body"), long: true, needed: true },
           { name: "tag", title: t("Tag") },
@@ -147,13 +148,22 @@ function Changes(props: { topic: Topic }): JSX.Element {
 
 const wanted: Wanted = [["topic.in", "Messages in", "perSecond"], ["topic.out", "Fetched", "perSecond"]];
 
+function Gone(props: { name: string }): JSX.Element {
+  return (
+    <>
+      {t("This topic does not exist, or none of its brokers is running")}
+      {seesCluster() && <> · <a href={link("discards", { topic: props.name })}>{t("Discards")}</a> · <a href={link("trash")}>{t("Trash")}</a></>}
+    </>
+  );
+}
+
 export function TopicPage(props: { name: string }): JSX.Element {
   const answer = useAnswer<Topic>("topic", { name: props.name });
   return (
     <>
       <p><a href={link("topics")}>{t("Back to list")}</a></p>
       <h1><Name text={props.name} /><Badges of={answer.value} /></h1>
-      <Loaded answer={answer}>
+      <Loaded answer={answer} missing={<Gone name={props.name} />}>
         {(topic) => (
           <>
             <p class="links">

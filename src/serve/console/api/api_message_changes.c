@@ -35,7 +35,7 @@ static int read_draft(struct api *a, struct rmq_draft *d)
     JSON_EACH(member, a->given) {
         struct str name = json_text(member->key);
         if (!str_eqz(name, "topic") && !str_eqz(name, "body") && !str_eqz(name, "properties") &&
-            read_setting(a, name, json_text(member), d))
+            !str_eqz(name, "existing") && read_setting(a, name, json_text(member), d))
             return -1;
     }
     if (properties && properties->kind != JSON_OBJECT && properties->kind != JSON_NULL)
@@ -56,6 +56,7 @@ static int send_draft(struct api *a, struct str topic, struct str body, const st
     return 0;
 }
 
+/* "existing": refuses to create the topic, which would keep a deleted one from being restored. */
 int api_send(struct api *a)
 {
     struct str topic = api_given(a, "topic"), body = json_str(a->given, "body");
@@ -64,6 +65,8 @@ int api_send(struct api *a)
         return -1;
     if (body.len == 0)
         return err_set(&a->err, EINVAL, "a message needs a body");
+    if (json_bool(a->given, "existing", false) && rmq_route(a->client, topic, &(struct topic_route){0}, &a->err))
+        return -1;
     int rc = read_draft(a, &draft) || send_draft(a, topic, body, &draft) ? -1 : 0;
     rmq_draft_free(&draft);
     return rc;

@@ -1,0 +1,17 @@
+"""The console says what a deletion takes and whether it is final, and what is left of a deleted topic."""
+
+from harness.servers import crocket, lines
+from server.program.support.console_user import Console, start_server
+
+start_server()
+console = Console("admin")
+console("topic/create", name="orders", queues=1)
+crocket("send orders -q", input=lines(1, 11))
+GROUPS = ["audit", "billing", "mail"]
+for group in GROUPS:
+    crocket(f"create group {group}")
+    console("group/reset", group=group, topic="orders", time=0)
+
+console("topic/delete", name="orders")
+console("message/send", 404, topic="orders", body="x", existing=True)
+console("topic?name=orders", 404)
