@@ -1497,6 +1497,7 @@ components:
               clients: {type: integer, description: Their connected clients}
               messages: {type: integer, description: "Messages that are deleted, or that a new retention hides at once"}
               wait: {$ref: "#/components/schemas/QueuesWait"}
+              final: {type: boolean, description: "Of a purge or a topic's deletion: the trash does not keep the messages"}
               becomesLane: {type: boolean, description: The new lane is a group that exists}
               upTo:
                 type: array

@@ -374,6 +374,8 @@ export interface Effect {
   retries?: number;
   delayed?: number;
   becomesLane?: boolean;
+  /** Of deleted messages: the trash does not keep them. */
+  final?: boolean;
   /** Where the counts end. The change gets it back, and goes no further. */
   upTo?: object[];
   /** Seconds until consumers know the new queues; the change is made only by the step "switch". */

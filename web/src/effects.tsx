@@ -67,6 +67,7 @@ export function Effects(props: { effect: Effect }): JSX.Element {
         />
       )}
       {changes.length > SHOWN && <p class="soft">+ {count(changes.length - SHOWN)}</p>}
+      {e.final !== undefined && <p class={e.final ? "note" : "remark"}>{e.final ? t("This cannot be undone: the trash does not keep these messages") : t("An administrator can restore the topic for as long as it is in the trash")}</p>}
       {e.becomesLane && <p class="note">{t("This group exists. As a lane it gets only the messages of its rule, until it is deleted")}</p>}
       <ul class="facts">
         {facts.filter(([, n]) => n !== undefined).map(([title, n]) => <li>{t(title)}: <strong>{count(n)}</strong></li>)}

@@ -416,6 +416,8 @@ const chinese: Record<string, string> = {
   "All": "全部",
   "Those stored before this time": "此时间之前存储的消息",
   "Messages deleted": "已删除消息",
+  "This cannot be undone: the trash does not keep these messages": "此操作无法撤销：这些消息不会进入回收站",
+  "An administrator can restore the topic for as long as it is in the trash": "主题在回收站中期间，管理员可以将其恢复",
   "per second": "条/秒",
   "default": "默认",
   "Such as 30d, 12h, 10m or 90s. Empty: the default": "例如 30d、12h、10m 或 90s；留空则使用默认值",

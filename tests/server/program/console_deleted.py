@@ -12,6 +12,10 @@ for group in GROUPS:
     crocket(f"create group {group}")
     console("group/reset", group=group, topic="orders", time=0)
 
+for call, is_final in ("topic/purge", True), ("topic/delete", False):
+    preview = console(call, name="orders", preview=True)
+    assert preview["final"] == is_final and all(f"{group} 11" in str(preview["warnings"]) for group in GROUPS), preview
+
 console("topic/delete", name="orders")
 console("message/send", 404, topic="orders", body="x", existing=True)
 console("topic?name=orders", 404)

@@ -59,7 +59,6 @@ void plan_check_trash(struct plan *p);
 /* Returns the groups that have not read all of the plan's topic, with the numbers: "billing 5, audit unknown". Null if the
  * topic has no groups. */
 struct str plan_unread_by_groups(const struct plan *p);
-void plan_warn_of_groups(struct plan *p); /* that have not read all of the topic */
 
 /* Returns the changes of a master's attributes as requests have them: "+a" with its value, and "-b". */
 struct attributes plan_attribute_changes(const struct plan *p, const struct plan_master *m);

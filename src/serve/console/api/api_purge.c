@@ -2,7 +2,7 @@
 #include "client/admin/purge.h"
 #include "client/admin/topic.h"
 #include "os/clock.h"
-#include "serve/console/api/api.h"
+#include "serve/console/api/api_plan.h"
 
 #include <errno.h>
 
@@ -36,6 +36,18 @@ static void write_limits(struct api *a, const struct rmq_purge_limits *all)
     jw_end_array(&a->out);
 }
 
+static int warn_of_unread(struct api *a, struct str topic)
+{
+    const char *name = api_given_name(a);
+    struct planner r;
+    struct plan p;
+    if (name == NULL || api_planner(a, topic, &r) || plan_begin(&p, &r, PLAN_TOPIC, name, &a->err))
+        return -1;
+    plan_warn_of_groups(&p);
+    api_write_warnings(a, &p);
+    return 0;
+}
+
 int api_purge_topic(struct api *a)
 {
     const struct json *before = json_get(a->given, "before"), *up_to = json_get(a->given, "upTo");
@@ -67,11 +79,14 @@ int api_purge_topic(struct api *a)
         all = (struct purge_counts){all.purged + one.purged, 0, all.retries + one.retries, all.delayed + one.delayed};
     }
     api_changes_end(a);
+    if (api_is_preview(a) && all.purged && warn_of_unread(a, order.topic))
+        return -1;
     if (api_is_preview(a))
         write_limits(a, &counted);
     else if (rmq_purge_topic(a->client, &order, limits, &brokers, &all, &a->err))
         return -1;
-    jw_members(&a->out, JW("messages", all.purged), JW("retries", all.retries), JW("delayed", all.delayed));
+    jw_members(&a->out, JW("messages", all.purged), JW("retries", all.retries), JW("delayed", all.delayed),
+               JW_BOOL("final", true));
     api_concerned_by_topic(a, order.topic);
     return 0;
 }

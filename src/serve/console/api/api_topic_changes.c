@@ -153,7 +153,7 @@ int api_delete_topic(struct api *a)
                    failed ? &err : NULL);
     }
     api_changes_end(a);
-    jw_ki64(&a->out, "messages", messages);
+    jw_members(&a->out, JW("messages", messages), JW_BOOL("final", p.is_final));
     api_concerned_by_topic(a, name);
     return plans_run(&p, 1, &a->err);
 }
