@@ -1143,7 +1143,7 @@ paths:
     get:
       summary: The records of the discard journals, without those of log files that have expired as usual
       parameters:
-        - {name: topic, in: query, description: "Only those of this topic since it was last created. Without it the call needs Get for the cluster", schema: {type: string}}
+        - {name: topic, in: query, description: "Only those of this topic since it was last created; of a deleted topic, all. Without a topic that exists, the call needs Get for the cluster", schema: {type: string}}
         - {name: group, in: query, description: Only those that name this group, schema: {type: string}}
       responses:
         "200":

@@ -19,3 +19,9 @@ for call, is_final in ("topic/purge", True), ("topic/delete", False):
 console("topic/delete", name="orders")
 console("message/send", 404, topic="orders", body="x", existing=True)
 console("topic?name=orders", 404)
+
+for call in "discards", "discards?topic=orders":
+    (broker,) = console(call)["brokers"]
+    assert sorted((record["group"], record["count"]) for record in broker["records"]) == [(group, 11) for group in GROUPS], broker
+assert [record["count"] for record in console("discards?group=mail")["brokers"][0]["records"]] == [11]
+assert console("discards?topic=other")["brokers"][0]["records"] == []

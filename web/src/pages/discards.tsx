@@ -82,6 +82,7 @@ export function DiscardsPage(props: { topic: string; group: string }): JSX.Eleme
       {topic + group !== "" && seesCluster() && <p><a href={link("discards")}>{t("All discards")}</a></p>}
       <h1>{t("Discards")}{topic && <> · <Subject page="topic" name={topic} /></>}{group && <> · <Subject page="group" name={group} /></>}</h1>
       <p class="soft">{t("Messages that brokers have passed without delivering them, and why")}</p>
+      <p class="soft">{t("Messages that expire unread are listed when their group reads on. Until then the group's page counts them")}</p>
       <Loaded answer={answer}>{(value) => <Journal of={value} />}</Loaded>
     </>
   );
