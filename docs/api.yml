@@ -649,6 +649,7 @@ paths:
       parameters:
         - {name: topic, in: query, required: true, schema: {type: string}, example: orders}
         - {name: at, in: query, schema: {type: string}}
+        - {name: age, in: query, description: "Queues that `at` does not know are read from this many ms ago. Absent: from their ends", schema: {type: integer}}
         - {$ref: "#/components/parameters/key"}
         - {$ref: "#/components/parameters/tag"}
         - {$ref: "#/components/parameters/text"}
@@ -665,6 +666,7 @@ paths:
                   errors: {type: array, items: {type: string}}
                   forbidden: {type: boolean, description: The user may not read the messages}
                   skipped: {type: integer, description: "Messages left out because there were too many"}
+                  unsearched: {type: integer, description: "With a filter: messages that were not compared with it, because there were too many"}
                   at: {type: string}
   /api/trace:
     get:

@@ -298,6 +298,7 @@ export interface Tail {
   errors: string[];
   forbidden?: boolean;
   skipped: number;
+  unsearched: number;
   at: string;
 }
 

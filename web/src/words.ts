@@ -102,6 +102,8 @@ const chinese: Record<string, string> = {
   "Sent from": "发送地址",
   "Skip all waiting messages": "跳过全部堆积",
   "skipped because of the high rate": "条因流量过大被跳过",
+  "not searched because of the high rate": "条因流量过大未参与筛选",
+  "the latest are shown": "仅显示最新的",
   "Stored before": "存储时间早于",
   "Stored after": "存储时间不早于",
   "State": "状态",

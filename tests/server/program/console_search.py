@@ -2,6 +2,7 @@
 
 from urllib.parse import urlencode
 
+from harness.machines import until
 from harness.servers import crocket, lines
 from server.program.support.console_user import Console, start_server
 
@@ -63,3 +64,14 @@ search(400, topic="keyed", at="nonsense")
 
 console("message/send", topic="keyed", body="later", key="reminder", delay="1h")
 assert paged(topic="keyed", key="reminder") == ["later"]
+
+# Live messages has the message that creates its topic, and counts as skipped only what it would have shown.
+console("tail?topic=live", 404)
+crocket("send live -m first")
+until(lambda: "live" in str(console("topics")), 60, "the new topic has a route")
+assert [message["text"] for message in console("tail?topic=live&age=3600000")["items"]] == ["first"]
+at = console("tail?topic=one")["at"]
+crocket("send one -q", input=lines(1, 2500))
+for terms, expected in {"": (100, 2400, 0), "&text=2499": (1, 0, 500)}.items():
+    tail = console(f"tail?topic=one&at={at}{terms}")
+    assert (len(tail["items"]), tail["skipped"], tail["unsearched"]) == expected, terms

@@ -2,10 +2,13 @@
  * Shows new messages of a topic.
  *
  * The first answer has no messages, but "at", the end offsets of the queues. The page sends it back as ?at= and gets
- * the messages stored after these offsets. If there are too many, it gets only the latest, and the number of skipped
- * messages.
+ * the messages stored after these offsets. If there are too many, it gets only some, and the number of the others.
+ *
+ * A queue without a known offset, as in a new topic, is read from ?age= ms ago. That is no time of day, since the clocks of a
+ * browser and a server may differ.
  */
 #include "client/message/pull.h"
+#include "os/clock.h"
 #include "serve/console/api/api.h"
 
 #include <errno.h>
@@ -15,13 +18,15 @@ enum { SHOWN = 100, READ_MAX = 2000 /* most messages read from each queue in one
 struct tail {
     struct api *a;
     struct api_wish wish;
+    int64_t since_ms; /* 0: a queue without an offset begins at its end */
     int64_t shown, skipped;
+    int64_t unsearched; /* messages that were not read, so it is not known whether the filter takes them */
 };
 
 static bool on_message(void *arg, const struct rmq_walk *walk, const struct msg_view *v)
 {
     struct tail *t = arg;
-    if (!api_is_wanted(&t->wish, &v->m))
+    if (v->m.queue_offset < walk->from || !api_is_wanted(&t->wish, &v->m))
         return true;
     if (t->shown < SHOWN) {
         api_write_message(&t->a->out, &v->m, walk->queue->broker_name, BODY);
@@ -39,10 +44,13 @@ static int read_queue(struct tail *t, const struct rmq_queue *q, int64_t *at, st
     if (rmq_max_offset(t->a->client, q, &end, err))
         return -1;
     struct rmq_walk w = {.queue = q, .from = *at, .to = end, .expression = t->wish.tag, .fn = on_message, .arg = t};
-    if (*at < 0 || *at > end) /* the first call, or the topic was recreated */
+    if (*at < 0 || *at > end) { /* the first call, or the topic was recreated */
         w.from = end;
+        if (t->since_ms && api_offset_since(t->a, q, t->since_ms, &w.from, err))
+            return -1;
+    }
     if (end - w.from > READ_MAX) {
-        t->skipped += end - READ_MAX - w.from;
+        *(api_has_wish(&t->wish) ? &t->unsearched : &t->skipped) += end - READ_MAX - w.from;
         w.from = end - READ_MAX;
     }
     if (w.from < end && rmq_walk(t->a->client, &w, err))
@@ -51,7 +59,7 @@ static int read_queue(struct tail *t, const struct rmq_queue *q, int64_t *at, st
     return 0;
 }
 
-/* Parses "12,7,0", one offset for each queue. If the number of queues has changed, starts again at their ends. */
+/* Parses "12,7,0", one offset for each queue. If the number of queues has changed, none of them is known. */
 static void read_places(struct str text, int64_t *at, size_t n)
 {
     struct str one;
@@ -75,7 +83,8 @@ static void write_places(struct jw *w, const int64_t *at, size_t n)
 int api_tail(struct api *a)
 {
     struct str topic = api_needed(a, "topic"), *errors;
-    struct tail t = {a, api_wish(a), 0, 0};
+    const int64_t now = clock_wall_ms(), age = api_number(a, "age", 0, 0, now - 1);
+    struct tail t = {a, api_wish(a), age ? now - age : 0};
     struct rmq_queue *queues;
     size_t n, failed = 0;
     bool is_forbidden = false;
@@ -99,7 +108,7 @@ int api_tail(struct api *a)
     body_write_texts(&a->out, "errors", errors, failed);
     if (is_forbidden)
         jw_kbool(&a->out, "forbidden", true);
-    jw_ki64(&a->out, "skipped", t.skipped);
+    jw_members(&a->out, JW("skipped", t.skipped), JW("unsearched", t.unsearched));
     write_places(&a->out, at, n);
     return 0;
 }
