@@ -1307,6 +1307,7 @@ paths:
                       properties:
                         name: {type: string}
                         administrator: {type: boolean}
+                        protected: {type: boolean, description: "It cannot be locked or deleted here: it is the caller, or the servers sign as it"}
                         enabled: {type: boolean}
                         policies:
                           type: array

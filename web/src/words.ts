@@ -156,6 +156,7 @@ const chinese: Record<string, string> = {
   "Resource": "资源",
   "Secret key": "密钥",
   "Unlock": "解锁",
+  "You cannot lock or delete your own user, nor that of the servers": "不能锁定或删除您自己的用户，以及服务器所用的用户",
   "User": "用户",
   "Users": "用户",
   "Skip to content": "跳到内容",

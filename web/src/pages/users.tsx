@@ -15,6 +15,8 @@ interface User {
   name: string;
   administrator: boolean;
   enabled: boolean;
+  /** It is the user who looks at the page, or that of the servers. */
+  protected: boolean;
   policies: Policy[];
 }
 
@@ -61,8 +63,12 @@ function One(props: { user: User }): JSX.Element {
           done={() => t("Done")}
         />
         <Change title={t("New secret key")} call="user/change" fixed={{ name: user.name }} fields={[{ name: "secret", title: t("Secret key"), needed: true }]} done={() => t("Done")} />
-        <Act title={user.enabled ? t("Lock") : t("Unlock")} call={user.enabled ? "user/lock" : "user/unlock"} given={{ name: user.name }} done={t("Done")} />
-        <Change<Effect> title={t("Delete user")} call="user/delete" fixed={{ name: user.name }} fields={[]} preview danger typed={user.name} done={() => t("Deleted")} />
+        {user.protected ? <p class="soft">{t("You cannot lock or delete your own user, nor that of the servers")}</p> : (
+          <>
+            <Act title={user.enabled ? t("Lock") : t("Unlock")} call={user.enabled ? "user/lock" : "user/unlock"} given={{ name: user.name }} done={t("Done")} />
+            <Change<Effect> title={t("Delete user")} call="user/delete" fixed={{ name: user.name }} fields={[]} preview danger typed={user.name} done={() => t("Deleted")} />
+          </>
+        )}
       </div>
     </details>
   );
