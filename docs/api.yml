@@ -1329,7 +1329,9 @@ paths:
               properties:
                 name: {type: string}
                 secret: {type: string}
-                role: {type: string, enum: [reader, operator, administrator]}
+                role: {type: string, enum: [team, reader, operator, administrator]}
+                topics: {type: string, description: "Of a team, which may send to and consume them: names or prefixes, such as orders,shop-*"}
+                groups: {type: string, description: "Of a team, which may consume as them and read their dead letters"}
       responses:
         "200": {$ref: "#/components/responses/Users"}
   /api/user/change:

@@ -25,7 +25,7 @@ export interface Field {
 export interface Wish<T> {
   title: string;
   /** A sentence above the fields. */
-  about?: string;
+  about?: ComponentChildren;
   call: string;
   fields: Field[];
   fixed?: Parameters;

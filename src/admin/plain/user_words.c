@@ -11,9 +11,6 @@ static const struct grant_word {
               {"group", "Group", MAY_SUB},           {"revoke-topic", "Topic", 0},  {"revoke-group", "Group", 0}};
 enum { GRANTS = sizeof grants / sizeof grants[0] };
 
-static const char *const allowed[] = {
-    [MAY_PUB] = "Allow Pub,Get", [MAY_SUB] = "Allow Sub,Get", [MAY_PUB | MAY_SUB] = "Allow Pub,Sub,Get"};
-
 static bool is_range(struct arena *a, struct str range)
 {
     char *address = need(arena_strz(a, range)), *slash = strchr(address, '/');
@@ -63,8 +60,8 @@ static int read_grant(struct wording *w, const struct grant_word *g, struct str 
         return -1;
     if (before && (g->may == 0) != (before->value.len == 0))
         return err_set(err, ARGS_WRONG, "%s cannot be both allowed and revoked", resource.ptr);
-    bool adds = before && !str_eqz(before->value, allowed[g->may]);
-    settings_put(w->arena, &w->wanted, resource, str_from(allowed[adds ? MAY_PUB | MAY_SUB : g->may]));
+    bool adds = before && !str_eqz(before->value, plan_grant(g->may));
+    settings_put(w->arena, &w->wanted, resource, str_from(plan_grant(adds ? MAY_PUB | MAY_SUB : g->may)));
     return 0;
 }
 
@@ -100,7 +97,8 @@ static const struct grant_word *word_for(const struct kv_pair *x, struct str *na
     *name = x->key;
     (void)str_split(name, ':', &type);
     for (const struct grant_word *g = grants; g->may; g++)
-        if (str_eqz(type, g->type) && str_eqz(actions, allowed[g->may]) && name->len && !check_pattern(*name, IGNORED))
+        if (str_eqz(type, g->type) && str_eqz(actions, plan_grant(g->may)) && name->len &&
+            !check_pattern(*name, IGNORED))
             return g;
     return NULL;
 }
@@ -131,8 +129,9 @@ static int keep_grant(struct wording *w, const struct grant_word *g, const struc
     if (has_from || settings_find(&w->wanted, x->key))
         return read_grant(w, g, name, err);
     settings_put(w->arena, &w->words, raw,
-                 is_whole ? STR_LIT(WORD_KEEP)
-                          : WORD_TEXT(w->arena, "%s%s%.*s", allowed[g->may], from.len ? " from " : "", STR_ARG(from)));
+                 is_whole
+                     ? STR_LIT(WORD_KEEP)
+                     : WORD_TEXT(w->arena, "%s%s%.*s", plan_grant(g->may), from.len ? " from " : "", STR_ARG(from)));
     return 0;
 }
 

@@ -9,3 +9,20 @@ admin = Console("admin")
 for call in "user/lock", "user/delete":
     assert "locked out" in admin(call, 400, name="admin")["error"]
 assert {user["name"]: user["protected"] and user["enabled"] for user in admin("users")["items"]} == dict(admin=True, inner=True)
+
+for topic in "shop-orders", "bank-loans", "%DLQ%shop-billing":
+    admin("topic/create", name=topic)
+admin("group/create", name="shop-billing")
+admin("group/reset", group="shop-billing", topic="shop-orders", time=0)  # the console reads as a group that is in use
+SHOP = dict(name="shop", secret=secret_of("shop"))
+for wrong in dict(role="team"), dict(role="reader", topics="shop-*"), dict(role="team", topics="shop-a shop-b"), dict(role="boss"):
+    admin("user/create", 400, **SHOP, **wrong)
+admin("user/create", **SHOP, role="team", topics="shop-*, prices", groups="shop-*")
+crocket("create user twin --topic shop-*,prices --group shop-* --consume %DLQ%shop-*")
+users = printed("export users")["users"]
+assert users["shop"] == users["twin"], users
+shop = Console("shop")
+assert [topic["name"] for topic in shop("topics")["items"]] == ["shop-orders"]
+shop("message/send", topic="shop-orders", body="x")
+assert len(shop("messages?topic=shop-orders")["items"]) == 1 and shop("messages?topic=bank-loans")["forbidden"]
+assert shop("dead-letters?group=shop-billing")["count"] == 0

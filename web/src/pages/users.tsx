@@ -20,7 +20,14 @@ interface User {
   policies: Policy[];
 }
 
-const roles = ["reader", "operator", "administrator"];
+function roles(): [name: string, title: string, may: string][] {
+  return [
+    ["team", t("Team"), t("Uses only its topics and groups: sends, consumes, and reads their dead letters")],
+    ["reader", t("Reader"), t("Sees the whole cluster, and reads the messages of all topics")],
+    ["operator", t("Operator"), t("Also sends messages, and changes or deletes all topics and groups")],
+    ["administrator", t("Administrator"), t("Does everything, also with users, the trash and the brokers' settings")],
+  ];
+}
 
 function One(props: { user: User }): JSX.Element {
   const { user } = props;
@@ -81,11 +88,14 @@ export function Users(): JSX.Element {
       <h1>{t("Users")}</h1>
       <Change
         title={t("New user")}
+        about={roles().map(([, title, may]) => <span class="role"><strong>{title}</strong> · {may}</span>)}
         call="user/create"
         fields={[
           { name: "name", title: t("Name"), needed: true },
           { name: "secret", title: t("Secret key"), needed: true },
-          { name: "role", title: t("Role"), choices: roles },
+          { name: "role", title: t("Role"), choices: roles().map(([name, title]) => [name, title]) },
+          { name: "topics", title: t("Topics of the team"), example: "orders, shop-*" },
+          { name: "groups", title: t("Groups of the team"), example: "billing, shop-*" },
         ]}
         done={() => t("Done")}
       />

@@ -19,6 +19,13 @@ static size_t action_of(struct str name)
     return i;
 }
 
+const char *plan_grant(int may)
+{
+    static const char *const texts[] = {
+        [MAY_PUB] = "Allow Pub,Get", [MAY_SUB] = "Allow Sub,Get", [MAY_PUB | MAY_SUB] = "Allow Pub,Sub,Get"};
+    return texts[may & (MAY_PUB | MAY_SUB)];
+}
+
 struct str plan_permission_text(struct arena *a, const struct policy_entry *e)
 {
     struct str sorted[ACTIONS];

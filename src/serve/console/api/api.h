@@ -149,7 +149,7 @@ enum api_effect {
     X("/api/dead-letters/drop", api_drop_selected, API_ACTS)                                                           \
     X("/api/delayed/cancel", api_cancel_delayed, API_ACTS)                                                             \
     X("/api/users", api_users, API_READS)                                                                              \
-    X("/api/user/create", api_create_user, API_CLUSTER) /* body: name, secret, role (listed in api_users.c) */         \
+    X("/api/user/create", api_create_user, API_CLUSTER) /* body: name, secret, role, topics, groups */                 \
     X("/api/user/change", api_change_user, API_CLUSTER) /* body: name, secret */                                       \
     X("/api/user/lock", api_lock_user, API_CLUSTER)     /* body: name */                                               \
     X("/api/user/unlock", api_unlock_user, API_CLUSTER) /* body: name */                                               \
