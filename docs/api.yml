@@ -80,7 +80,11 @@ paths:
                         failed: {type: integer, description: Messages refused since its start}
   /api/rights:
     get:
-      summary: Which pages are of use to the user
+      summary: Which pages and changes are of use to the user
+      parameters:
+        - {name: calls, in: query, description: "1: also lists the calls that would be refused", schema: {type: integer}}
+        - {name: topic, in: query, description: Also those for this topic, schema: {type: string}}
+        - {name: group, in: query, description: Also those for this group, schema: {type: string}}
       responses:
         "200":
           description: The user's rights
@@ -90,6 +94,7 @@ paths:
                 required: [cluster]
                 properties:
                   cluster: {type: boolean, description: "The user may look at the cluster: its brokers, health and history"}
+                  refused: {type: array, description: "Such as topic/delete. A call that is not listed may still lack a permission", items: {type: string}}
   /api/health:
     get:
       summary: What keeps the cluster from working, as crocket doctor finds it

@@ -5,6 +5,7 @@ import { post, type Effect, type Given, type Parameters } from "./api";
 import { Effects, Warnings } from "./effects";
 import { fieldOfTime } from "./format";
 import { askAgain } from "./parts";
+import { useMay } from "./rights";
 import { t } from "./words";
 
 export interface Field {
@@ -97,19 +98,8 @@ export function ignoreSecondClick(event: MouseEvent): void {
   event.stopPropagation();
 }
 
-let allowed = true;
-
-/** Users who may only read get no forms. The brokers would refuse the changes anyway. */
-export function allowChanges(yes: boolean): void {
-  allowed = yes;
-}
-
-export function mayChange(): boolean {
-  return allowed;
-}
-
 export function Form<T>(props: Wish<T>): JSX.Element {
-  return allowed ? <Open {...props} /> : <></>;
+  return useMay(props.call) ? <Open {...props} /> : <></>;
 }
 
 function Open<T>(props: Wish<T>): JSX.Element {
@@ -195,7 +185,7 @@ function Open<T>(props: Wish<T>): JSX.Element {
 
 /** A form that is collapsed at first. */
 export function Change<T>(props: Wish<T>): JSX.Element {
-  if (!allowed) return <></>;
+  if (!useMay(props.call)) return <></>;
   return (
     <details class={props.danger ? "change danger" : "change"}>
       <summary>{props.title}</summary>

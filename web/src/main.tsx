@@ -19,6 +19,7 @@ import { TopicPage, Topics } from "./pages/topics";
 import { TrashPage } from "./pages/trash";
 import { Users } from "./pages/users";
 import { link, Withheld, type Place } from "./parts";
+import { OnlyFor, Rights } from "./rights";
 import { logOut, seesCluster, type Session } from "./session";
 import { choose, currentLanguage, t } from "./words";
 
@@ -39,18 +40,18 @@ const pages: Record<string, PageRow> = {
   dead: { tab: "dead", show: (_, given) => <DeadLetters key={given("group")} group={given("group")} at={given("at")} /> },
   delayed: { tab: "delayed", show: (place) => <DelayedPage place={place} /> },
   discards: { tab: "discards", show: (_, given) => <DiscardsPage topic={given("topic")} group={given("group")} /> },
-  trash: { tab: "trash", show: () => <TrashPage /> },
+  trash: { tab: "trash", show: () => <OnlyFor call="trash/restore"><TrashPage /></OnlyFor> },
   brokers: { tab: "brokers", show: (place) => <Brokers key={place.page} /> },
   broker: { tab: "brokers", show: (place) => <BrokerPage place={place} /> },
   scaling: { tab: "scaling", show: (place) => <Scaling place={place} /> },
   help: { tab: "help", show: (place) => <Help place={place} /> },
-  users: { tab: "users", show: () => <Users /> },
+  users: { tab: "users", show: () => <OnlyFor call="user/create"><Users /></OnlyFor> },
 };
 
 interface Tab {
   page: string;
   title: string;
-  /** Whether it is of use to this user. Its address works all the same. */
+  /** Whether it is of use to this user. */
   shown?: (session: Session) => boolean;
 }
 
@@ -149,6 +150,7 @@ function Console(props: { session: Session }): JSX.Element {
   const tabs = usable(section?.tabs);
   const isWithheld = !seesCluster() && (tab === "brokers" || tab === "scaling");
   const topic = given.get("topic") ?? ""; // it stays when the user changes to another tab
+  const subject = (kind: string): string => (section?.title === "Cluster" ? "" : given.get(page === kind ? "name" : kind) ?? "");
   useArrival(page, t(title), given.get("name") ?? given.get("group") ?? given.get("topic") ?? "");
   return (
     <>
@@ -170,7 +172,9 @@ function Console(props: { session: Session }): JSX.Element {
       )}
       <main id="content" tabIndex={-1}>
         <Age />
-        {isWithheld ? <Withheld /> : show({ page, given }, (parameter) => given.get(parameter) ?? "")}
+        <Rights session={props.session} topic={subject("topic")} group={subject("group")}>
+          {isWithheld ? <Withheld /> : show({ page, given }, (parameter) => given.get(parameter) ?? "")}
+        </Rights>
       </main>
     </>
   );

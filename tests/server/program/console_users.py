@@ -26,3 +26,26 @@ assert [topic["name"] for topic in shop("topics")["items"]] == ["shop-orders"]
 shop("message/send", topic="shop-orders", body="x")
 assert len(shop("messages?topic=shop-orders")["items"]) == 1 and shop("messages?topic=bank-loans")["forbidden"]
 assert shop("dead-letters?group=shop-billing")["count"] == 0
+
+# What is not listed as refused succeeds, and what is listed is refused.
+admin("user/create", name="operator", secret=secret_of("operator"), role="operator")
+letter = admin("message/send", topic="%DLQ%shop-billing", body="x", properties=dict(RETRY_TOPIC="shop-orders"))
+TOPIC, GROUP = dict(name="shop-orders"), dict(name="shop-billing")
+CHANGES = {
+    "": {"topic/create": dict(name="shop-new"), "group/create": dict(name="shop-new"), "user/create": dict(name="x", secret="a-long-one")},
+    "&topic=shop-orders": {"message/send": dict(topic="shop-orders", body="x"), "topic/purge": TOPIC},
+    "&group=shop-billing": {
+        "dead-letter/resend": dict(group="shop-billing", id=letter["id"]),
+        "group/reset": dict(group="shop-billing", topic="shop-orders", time=0),
+        "group/delete": GROUP,
+    },
+}
+for user, allowed in (shop, 2), (Console("operator"), 7):
+    done = 0
+    for subject, calls in CHANGES.items():
+        refused = user(f"rights?calls=1{subject}")["refused"]
+        for call, body in calls.items():
+            user(call, 403 if call in refused else 200, **body)
+            done += call not in refused
+    assert done == allowed
+assert {"topic/change", "group/change"} <= set(shop("rights?calls=1&topic=shop-orders&group=shop-billing")["refused"])

@@ -1,11 +1,12 @@
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import type { Away, Broker, Cluster, Effect, Replicas, Waiting } from "../api";
-import { Dialog, Form, mayChange } from "../change";
+import { Dialog, Form } from "../change";
 import { bytes, count, percent, rate, time } from "../format";
 import { ofGroup } from "../events";
 import { History, type Wanted } from "../history";
 import { Filter, grouped, link, Loaded, sum, Table, useAnswer, type Column, type Place } from "../parts";
+import { useMay } from "../rights";
 import { t } from "../words";
 
 function hostOf(broker: Broker | Away): string {
@@ -201,6 +202,7 @@ interface Setting {
 }
 
 function Configuration(props: { name: string; id: string; place: Place }): JSX.Element {
+  const mayChange = useMay("broker/configure");
   const [turn, setTurn] = useState(0);
   const [chosen, choose] = useState<Setting | undefined>();
   const answer = useAnswer<{ items: Setting[] }>("broker/config", { name: props.name, id: props.id, turn: turn || undefined }, 0);
@@ -216,7 +218,7 @@ function Configuration(props: { name: string; id: string; place: Place }): JSX.E
             columns={[
               { title: t("Key"), cell: (i) => <code>{i.key}</code> },
               { title: t("Value"), cell: (i) => <span class="wrap">{i.value}</span> },
-              ...(mayChange() ? [{ title: t("Change"), cell: (i: Setting) => <button aria-label={`${t("Change")} ${i.key}`} onClick={() => choose(i)}>{t("Change")}</button> }] : []),
+              ...(mayChange ? [{ title: t("Change"), cell: (i: Setting) => <button aria-label={`${t("Change")} ${i.key}`} onClick={() => choose(i)}>{t("Change")}</button> }] : []),
             ]}
           />
         )}

@@ -5,6 +5,7 @@ import { Form } from "../change";
 import { count } from "../format";
 import { One, placeOf } from "../message";
 import { Errors, link, Loaded, Name, Table, useAnswer } from "../parts";
+import { useMay } from "../rights";
 import { t } from "../words";
 import { ByReason } from "./dead_reasons";
 
@@ -18,6 +19,7 @@ function isEdited(body: unknown, m: Message): boolean {
 
 function Letters(props: { group: string; items: Message[] }): JSX.Element {
   const runs = useAnswer<Resent>("dead-letter/resent", { group: props.group }).value?.items ?? [];
+  const mayResend = useMay("dead-letter/resend");
   return (
     <>
       <h2>{t("Messages")}</h2>
@@ -25,7 +27,7 @@ function Letters(props: { group: string; items: Message[] }): JSX.Element {
         const again = runs.some((r) => r.broker === m.broker && r.queue === m.queue && r.from <= m.offset && m.offset < r.to);
         return (
           <One key={placeOf(m)} message={m} open={props.items.length === 1} note={again ? <span class="good">{t("Resent or dropped")}</span> : undefined}>
-            <section>
+            <section hidden={!mayResend}>
               <h2>{t("Resend to the group")}</h2>
               <Form
                 title={again ? t("Resend once more") : t("Resend to the group")}

@@ -2,9 +2,9 @@
 import type { JSX } from "preact";
 import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
 import { post, type DeadReason, type DeadSelection, type Given } from "../api";
-import { mayChange } from "../change";
 import { count, time, timeOfField } from "../format";
 import { AFTER_CHANGES, askAgain, Loaded, Table, useAnswer, type Column } from "../parts";
+import { useMay } from "../rights";
 import { t } from "../words";
 
 type Action = "resend" | "drop";
@@ -56,6 +56,7 @@ function Confirm(props: { preview: Preview; act: () => void; back: () => void })
 /** exact: the reason that was chosen in the table. */
 function Selection(props: { group: string; exact?: string; forget: () => void }): JSX.Element {
   const { group, exact } = props;
+  const [mayResend, mayDrop] = [useMay("dead-letters/resend"), useMay("dead-letters/drop")];
   const [preview, setPreview] = useState<Preview>();
   const [said, setSaid] = useState("");
   const [error, setError] = useState("");
@@ -108,8 +109,8 @@ function Selection(props: { group: string; exact?: string; forget: () => void })
         <label>{t("Stored after")}<input name="from" type="datetime-local" step={1} /></label>
         <label>{t("Stored before")}<input name="to" type="datetime-local" step={1} /></label>
         <label>{t("Resend at most, per second")}<input name="rate" type="number" min={1} /></label>
-        <button class="main" value="resend">{t("Resend")} …</button>
-        <button value="drop">{t("Drop")} …</button>
+        {mayResend && <button class="main" value="resend">{t("Resend")} …</button>}
+        {mayDrop && <button value="drop">{t("Drop")} …</button>}
       </form>
       {preview !== undefined && <Confirm preview={preview} act={() => void once(() => carryOut(preview))} back={() => setPreview(undefined)} />}
       <p ref={outcome} tabIndex={-1} role="status">
@@ -124,14 +125,15 @@ function Selection(props: { group: string; exact?: string; forget: () => void })
 export function ByReason(props: { group: string }): JSX.Element {
   const answer = useAnswer<DeadSelection>("dead-letters", { group: props.group }, AFTER_CHANGES);
   const [exact, setExact] = useState<string>();
+  const mayAct = [useMay("dead-letters/resend"), useMay("dead-letters/drop")].includes(true);
   if (answer.forbidden) return <></>; // the list of messages says so
   return (
     <Loaded answer={answer}>
       {(all) => (
         <>
           {all.count + all.cleared > 0 && <p>{t("Waiting")}: {count(all.count)} · {t("Resent or dropped")}: {count(all.cleared)}</p>}
-          <Reasons of={all} choose={mayChange() ? setExact : undefined} />
-          {mayChange() && all.count + all.cleared > 0 && <Selection group={props.group} exact={exact} forget={() => setExact(undefined)} />}
+          <Reasons of={all} choose={mayAct ? setExact : undefined} />
+          {mayAct && all.count + all.cleared > 0 && <Selection group={props.group} exact={exact} forget={() => setExact(undefined)} />}
         </>
       )}
     </Loaded>

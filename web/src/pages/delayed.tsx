@@ -2,9 +2,9 @@
 import type { JSX } from "preact";
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import { post, type Delayed, type DelayedList } from "../api";
-import { mayChange } from "../change";
 import { count, time } from "../format";
 import { AFTER_CHANGES, askAgain, Loaded, Table, TopicInput, useAnswer, useSearch, type Column, type Place } from "../parts";
+import { useMay } from "../rights";
 import { t } from "../words";
 
 const STATES = { waiting: "Waiting", cancelled: "Cancelled", tooLate: "Too late", notCancellable: "Not cancellable", unknown: "Result unknown" };
@@ -67,6 +67,7 @@ function Cancellation(props: { topic: string; chosen: Delayed[]; close: () => vo
 function Results(props: { topic: string; place: Place }): JSX.Element {
   const answer = useAnswer<DelayedList>("delayed", Object.fromEntries(props.place.given), AFTER_CHANGES);
   const [chosen, choose] = useState<Delayed[]>();
+  const mayCancel = useMay("delayed/cancel");
   if (chosen !== undefined) return <Cancellation topic={props.topic} chosen={chosen} close={() => choose(undefined)} />;
   return (
     <Loaded answer={answer}>
@@ -76,8 +77,8 @@ function Results(props: { topic: string; place: Place }): JSX.Element {
           <>
             {incomplete !== undefined && <p class="alarm" role="alert">{t("This list is incomplete")}: {incomplete}</p>}
             {total > messages.length && <p class="note" role="status">{t("Only those that are due first are shown")}: {count(messages.length)} / {count(total)}</p>}
-            {mayChange() && waiting.length > 1 && <p class="choices"><button onClick={() => choose(waiting)}>{t("Cancel all shown")}: {count(waiting.length)} …</button></p>}
-            {(messages.length > 0 || incomplete === undefined) && <Rows name={t("Delayed messages")} items={messages} cancel={mayChange() ? (m) => choose([m]) : undefined} />}
+            {mayCancel && waiting.length > 1 && <p class="choices"><button onClick={() => choose(waiting)}>{t("Cancel all shown")}: {count(waiting.length)} …</button></p>}
+            {(messages.length > 0 || incomplete === undefined) && <Rows name={t("Delayed messages")} items={messages} cancel={mayCancel ? (m) => choose([m]) : undefined} />}
           </>
         );
       }}

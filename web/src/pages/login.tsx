@@ -1,7 +1,7 @@
 import type { ComponentChildren, JSX } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
 import { post, whenSessionEnds } from "../api";
-import { allowChanges, Dialog } from "../change";
+import { Dialog } from "../change";
 import { currentSession, readRights, type Session } from "../session";
 import { t } from "../words";
 
@@ -36,7 +36,6 @@ export function Gate(props: { children: (session: Session) => ComponentChildren 
   const waiting = useRef<(() => void)[]>([]);
   const open = async (found: Session | undefined): Promise<void> => {
     if (found !== undefined) await readRights(found);
-    allowChanges(found?.changes ?? true);
     setSession(found);
     setState(found === undefined ? "closed" : "open");
   };

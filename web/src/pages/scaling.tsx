@@ -2,11 +2,11 @@
 import type { JSX } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
 import type { Broker, Carrier, Carriers, Cluster } from "../api";
-import { mayChange } from "../change";
 import { count, percent, rate } from "../format";
 import { GestureDialog, Leaving, type Chosen } from "../gestures";
 import { forget, hold, useMoves, waiting, type Move, type Phase } from "../moves";
 import { Bar, link, List, Loaded, Name, Part, useAnswer, type Column, type Place } from "../parts";
+import { useMay } from "../rights";
 import { t } from "../words";
 
 type Choose = (chosen: Chosen) => void;
@@ -135,6 +135,7 @@ function columns(names: string[], choose?: Choose): Column<Carriers>[] {
 export function Scaling(props: { place: Place }): JSX.Element {
   const answer = useAnswer<Cluster>("cluster", {});
   const moves = useMoves();
+  const mayMove = useMay("scale");
   const [chosen, choose] = useState<Chosen | undefined>();
   return (
     <>
@@ -145,7 +146,7 @@ export function Scaling(props: { place: Place }): JSX.Element {
           const names = [...new Set(brokers.map((b) => b.name))].sort();
           const masters = brokers.filter((b) => b.id === 0);
           const all = masters.reduce((n, b) => n + (b.in ?? 0), 0);
-          const may = mayChange() && names.length > 1 ? choose : undefined;
+          const may = mayMove && names.length > 1 ? choose : undefined;
           return (
             <>
               <h2>{t("Incoming messages")}</h2>

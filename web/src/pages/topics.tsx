@@ -8,6 +8,7 @@ import { History, type Wanted } from "../history";
 import { Latest } from "../message";
 import { link, List, Loaded, Name, Table, useAnswer, type Column, type Place } from "../parts";
 import { growth, RetentionChange, RetentionFacts, RetentionText, size } from "../retention";
+import { useMay } from "../rights";
 import { seesCluster } from "../session";
 import { Badges, Pause } from "../settings";
 import { t } from "../words";
@@ -149,10 +150,12 @@ function Changes(props: { topic: Topic }): JSX.Element {
 const wanted: Wanted = [["topic.in", "Messages in", "perSecond"], ["topic.out", "Fetched", "perSecond"]];
 
 function Gone(props: { name: string }): JSX.Element {
+  const mayRestore = useMay("trash/restore");
   return (
     <>
       {t("This topic does not exist, or none of its brokers is running")}
-      {seesCluster() && <> · <a href={link("discards", { topic: props.name })}>{t("Discards")}</a> · <a href={link("trash")}>{t("Trash")}</a></>}
+      {seesCluster() && <> · <a href={link("discards", { topic: props.name })}>{t("Discards")}</a></>}
+      {mayRestore && <> · <a href={link("trash")}>{t("Trash")}</a></>}
     </>
   );
 }

@@ -129,8 +129,59 @@ void api_choose_reader(struct api *a)
         a->client->peeks_as = arena_strz(&a->client->arena, groups[n - 1]);
 }
 
+/* ---- which changes a page offers ---- */
+
+/* Who may change one of the topics or groups that it sees may have a prefix, and so be allowed to create others. */
+static bool may_create_some(struct api *a, const char *type, int (*list)(struct api *a, struct str **names, size_t *n))
+{
+    const struct str any = STR_LIT("any-name");
+    struct str *names;
+    size_t n;
+    if (!lacks(a, "Create", type, &any, 1) || list(a, &names, &n) || n == 0)
+        return true;
+    keep_allowed(a, "Create", type, names, &n);
+    return n > 0;
+}
+
+/* Writes the calls that brokers would refuse for this topic and group. In doubt a call is not among them. */
+static void write_refused(struct api *a, struct str topic, struct str group)
+{
+    static const struct {
+        const char *calls, *action, *type;
+    } needs[] = {
+        {"message/send", "Pub", "Topic"},
+        {"topic/change", "Create", "Topic"},
+        {"topic/purge,topic/delete,delayed/cancel", "Delete", "Topic"},
+        {"group/change", "Create", "Group"},
+        {"group/reset,group/skip,group/retire", "Update", "Group"},
+        {"group/delete,dead-letters/drop", "Delete", "Group"},
+        {"dead-letter/resend,dead-letters/resend", "Sub|Update", "Group"},
+        {"broker/configure,trash/restore,user/create", "Update", "Cluster"},
+    };
+    jw_karray(&a->out, "refused");
+    for (size_t i = 0; i < sizeof needs / sizeof needs[0]; i++) {
+        const bool is_of_cluster = strcmp(needs[i].type, "Cluster") == 0;
+        struct str name = STR_NULL;
+        if (!is_of_cluster)
+            name = strcmp(needs[i].type, "Topic") == 0 ? topic : group;
+        if ((!is_of_cluster && name.len == 0) || !lacks(a, needs[i].action, needs[i].type, &name, 1))
+            continue;
+        for (struct str rest = str_from(needs[i].calls), call; str_item(&rest, ',', &call);)
+            jw_str(&a->out, call);
+    }
+    if (topic.len + group.len == 0 && !may_create_some(a, "Topic", api_own_topics)) {
+        jw_str(&a->out, STR_LIT("topic/create"));
+        jw_str(&a->out, STR_LIT("scale"));
+    }
+    if (topic.len + group.len == 0 && !may_create_some(a, "Group", api_own_groups))
+        jw_str(&a->out, STR_LIT("group/create"));
+    jw_end_array(&a->out);
+}
+
 int api_rights(struct api *a)
 {
     jw_kbool(&a->out, "cluster", !lacks(a, "Get", "Cluster", &(struct str){0}, 1));
+    if (api_number(a, "calls", 0, 0, 1))
+        write_refused(a, str_trim(api_param(a, "topic")), str_trim(api_param(a, "group")));
     return 0;
 }
