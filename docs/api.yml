@@ -66,6 +66,7 @@ paths:
                         cluster: {type: string}
                         id: {type: integer, description: "0: the master"}
                         address: {type: string}
+                        forbidden: {type: boolean, description: "It runs, but the user may not look at it"}
                         error: {type: string}
                         version: {type: string, description: "The release of RocketMQ that it is, or stands for"}
                         crocketVersion: {type: string, description: "Absent for Apache RocketMQ, and for early releases of Crocket"}

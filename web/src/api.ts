@@ -7,6 +7,8 @@ export interface Broker {
   id: number;
   address: string;
   error?: string;
+  /** It runs, but the user may not look at it. */
+  forbidden?: boolean;
   version?: string;
   crocketVersion?: string;
   in?: number;

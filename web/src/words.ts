@@ -175,6 +175,7 @@ const chinese: Record<string, string> = {
   "Messages fetched, per second": "每秒拉取",
   "Messages in today, since the last start": "今日写入（自上次启动）",
   "Highest disk usage": "磁盘最高使用率",
+  "Some brokers are not counted": "部分 Broker 未计入",
   "Mirrored topics": "镜像主题",
   "In this region": "本地域",
   "primary": "主地域",

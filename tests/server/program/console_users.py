@@ -49,3 +49,8 @@ for user, allowed in (shop, 2), (Console("operator"), 7):
             done += call not in refused
     assert done == allowed
 assert {"topic/change", "group/change"} <= set(shop("rights?calls=1&topic=shop-orders&group=shop-billing")["refused"])
+
+assert [broker.get("forbidden") for user in (admin, shop) for broker in user("cluster")["brokers"]] == [None, True]
+admin("group/create", name="bank-audit")
+shop("group/settings?name=bank-audit", 403)
+assert "lag" not in shop("group?name=bank-audit")

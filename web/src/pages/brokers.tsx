@@ -35,7 +35,7 @@ function BrokerLinks(props: { brokers: Broker[] }): JSX.Element {
         <>
           {i > 0 && ", "}
           <a href={link("broker", { name: b.name, id: b.id })} title={b.address}>{b.name}</a>
-          {b.error !== undefined && <span class="bad"> ({t("unreachable")})</span>}
+          {b.error !== undefined && !b.forbidden && <span class="bad"> ({t("unreachable")})</span>}
           {b.health !== undefined && b.health !== "healthy" && <> (<Verdict name={b.health} />)</>}
         </>
       ))}
@@ -76,6 +76,7 @@ function machinesOf({ brokers, away }: Cluster): Machine[] {
 function State(props: { of: Machine }): JSX.Element {
   const { brokers, away } = props.of;
   if (brokers.length === 0 && away.every((b) => b.stopped)) return <span class="badge paused">{t("stopped")}</span>;
+  if (brokers.some((b) => b.forbidden)) return <span class="soft wrap">{t("Your permissions do not include this")}</span>;
   if (brokers.every((b) => b.error !== undefined)) return <span class="badge down">{t("down")}</span>;
   const missing = [...away.filter((b) => !b.stopped), ...brokers.filter((b) => b.error !== undefined)];
   if (missing.length > 0) return <span class="bad wrap">{t("down")}: {missing.map((b) => b.name).join(", ")}</span>;

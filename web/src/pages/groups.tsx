@@ -240,14 +240,14 @@ function described(properties: Record<string, string> = {}): string {
 
 export function GroupPage(props: { name: string }): JSX.Element {
   const answer = useAnswer<Group>("group", { name: props.name });
-  const { value: settings, missing } = useAnswer<GroupSettings>("group/settings", { name: props.name }, 10_000);
+  const { value: settings, missing, forbidden, error } = useAnswer<GroupSettings>("group/settings", { name: props.name }, 10_000);
   const holders = useAnswer<Holders>("group/holders", { name: props.name }, 15_000).value?.clients ?? [];
   const told = (id: string): Holders["clients"][number] | undefined => holders.find((one) => one.id === id && one.crocketVersion !== undefined);
   return (
     <>
       <p><a href={link("groups")}>{t("Back to list")}</a></p>
       <h1><Name text={props.name} /><Badges of={{ ...answer.value, ...settings }} /></h1>
-      <Loaded answer={answer}>
+      <Loaded answer={forbidden && answer.value?.lag === undefined ? { forbidden, error } : answer}>
         {(group) => missing && group.queues.length + group.clients.length === 0 ? <p class="remark" role="status">{t("This group does not exist")}</p> : (
           <>
             {group.note !== undefined && <p class={group.queues.length > 0 ? "note" : "remark"}>{group.note}</p>}

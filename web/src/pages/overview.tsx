@@ -19,8 +19,13 @@ const wanted: Wanted = [
   ["group.lag", "Lag", "count"],
 ];
 
+/** undefined: no broker has told. */
+function total(cluster: Cluster, of: "in" | "out" | "inToday"): number | undefined {
+  return cluster.brokers.some((b) => b[of] !== undefined) ? sum(cluster.brokers, (b) => b[of]) : undefined;
+}
+
 function Rate(props: { title: string; of: "in" | "out"; cluster: Cluster }): JSX.Element {
-  const value = sum(props.cluster.brokers, (b) => b[props.of]);
+  const value = total(props.cluster, props.of);
   return <Tile title={props.title}>{rate(value)}<Trend series={`broker.${props.of}`} value={value} turn={props.cluster} /></Tile>;
 }
 
@@ -66,12 +71,15 @@ function LargestLags(): JSX.Element {
 
 function Totals(props: { cluster: Cluster }): JSX.Element {
   const { cluster } = props;
+  const today = total(cluster, "inToday");
+  const isPart = today !== undefined && (cluster.away.length > 0 || cluster.brokers.some((b) => b.error !== undefined));
+  const disks = cluster.brokers.flatMap((b) => b.disk ?? []);
   return (
     <dl class="tiles">
       <Rate title={t("Messages in, per second")} of="in" cluster={cluster} />
       <Rate title={t("Messages fetched, per second")} of="out" cluster={cluster} />
-      <Tile title={t("Messages in today, since the last start")}>{count(sum(cluster.brokers, (b) => b.inToday))}</Tile>
-      <Tile title={t("Highest disk usage")}>{percent(Math.max(0, ...cluster.brokers.map((b) => b.disk ?? 0)))}</Tile>
+      <Tile title={t("Messages in today, since the last start")}>{isPart && "≥ "}{count(today)}{isPart && <small>{t("Some brokers are not counted")}</small>}</Tile>
+      <Tile title={t("Highest disk usage")}>{percent(disks.length > 0 ? Math.max(...disks) : undefined)}</Tile>
     </dl>
   );
 }
@@ -87,7 +95,7 @@ function OfCluster(): JSX.Element {
         <Half title={t("Machines")} to={link("brokers")}><Loaded answer={answer}>{(value) => <Machines brief cluster={value} />}</Loaded></Half>
         <LargestLags />
       </div>
-      <History wanted={wanted} now={cluster && { "broker.in": sum(cluster.brokers, (b) => b.in), "broker.out": sum(cluster.brokers, (b) => b.out) }} />
+      <History wanted={wanted} now={cluster && { "broker.in": total(cluster, "in"), "broker.out": total(cluster, "out") }} />
       {cluster !== undefined && cluster.mirrored.length > 0 && <Copies topics={cluster.mirrored} />}
     </>
   );

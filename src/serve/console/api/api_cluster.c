@@ -30,6 +30,8 @@ static bool write_broker(struct api *a, const struct broker_data *b, const struc
         write_state(w, &state);
     else
         jw_kstr(w, "error", api_error(a, &err));
+    if (!answers && rmq_failure_of(&err) == RMQ_FORBIDDEN)
+        jw_kbool(w, "forbidden", true);
     jw_end_object(w);
     return answers;
 }
