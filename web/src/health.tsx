@@ -3,7 +3,7 @@ import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import type { Finding, Health } from "./api";
 import { count } from "./format";
-import { Advice, link, useAnswer } from "./parts";
+import { Advice, link, useAge, useAnswer } from "./parts";
 import { findingTexts, groupOf } from "./sentences";
 import { t } from "./words";
 
@@ -52,6 +52,8 @@ function Findings(props: { health: Health }): JSX.Element {
 
 export function HealthLine(): JSX.Element {
   const { value, error } = useAnswer<Health>("health", {}, AGAIN_MS);
+  const isOld = useAge() !== undefined;
+  if (isOld && value?.well) return <div class="health"><p><strong>{t("The cluster's health is not known")}</strong></p></div>;
   if (error !== undefined) return <div class="health" data-kind="problem"><p role="alert"><strong>{error}</strong></p></div>;
   return value === undefined ? <div class="health"><p class="soft">{t("loading")} …</p></div> : <Findings health={value} />;
 }

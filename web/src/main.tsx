@@ -1,7 +1,6 @@
 /** Chooses the page by the address: #/topics?q=orders&page=1 */
 import { render, type JSX } from "preact";
 import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
-import { silentSince } from "./api";
 import { ignoreSecondClick } from "./change";
 import { duration } from "./format";
 import { BrokerPage, Brokers } from "./pages/brokers";
@@ -18,7 +17,7 @@ import { TailPage } from "./pages/tail";
 import { TopicPage, Topics } from "./pages/topics";
 import { TrashPage } from "./pages/trash";
 import { Users } from "./pages/users";
-import { link, Withheld, type Place } from "./parts";
+import { link, useAge, Withheld, type Place } from "./parts";
 import { OnlyFor, Rights } from "./rights";
 import { logOut, seesCluster, type Session } from "./session";
 import { choose, currentLanguage, t } from "./words";
@@ -123,14 +122,7 @@ function useArrival(page: string, section: string, subject: string): void {
 
 /** Without this, a page would go on showing a healthy cluster while its own machine hangs. */
 function Age(): JSX.Element {
-  const [age, setAge] = useState<number | undefined>();
-  useEffect(() => {
-    const timer = window.setInterval(() => {
-      const since = silentSince();
-      setAge(since === undefined ? undefined : Date.now() - since);
-    }, 1000);
-    return () => window.clearInterval(timer);
-  }, []);
+  const age = useAge();
   if (age === undefined) return <></>;
   return <p class="alarm"><span role="alert">{t("The console's server does not respond. Age of this page's data")}</span>: {duration(age)}</p>;
 }

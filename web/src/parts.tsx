@@ -1,7 +1,7 @@
 /** Components shared by the pages. */
 import type { ComponentChildren, JSX } from "preact";
 import { useEffect, useState } from "preact/hooks";
-import { Forbidden, get, Missing, query, type Page, type Parameters } from "./api";
+import { Forbidden, get, Missing, query, silentSince, type Page, type Parameters } from "./api";
 import { count, share } from "./format";
 import { t } from "./words";
 
@@ -54,6 +54,19 @@ export function useAnswer<T>(call: string, parameters: Parameters, againMs = AGA
     };
   }, [wanted, againMs]);
   return answer;
+}
+
+/** The ms since the server's last response, while it does not respond. */
+export function useAge(): number | undefined {
+  const [age, setAge] = useState<number | undefined>();
+  useEffect(() => {
+    const timer = window.setInterval(() => {
+      const since = silentSince();
+      setAge(since === undefined ? undefined : Date.now() - since);
+    }, 1000);
+    return () => window.clearInterval(timer);
+  }, []);
+  return age;
 }
 
 const asking = new Set<() => void>();

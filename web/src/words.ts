@@ -328,6 +328,7 @@ const chinese: Record<string, string> = {
   "Consumers finish what is left": "消费剩余消息",
   "topics": "个主题",
   "Healthy": "一切正常",
+  "The cluster's health is not known": "集群健康状况未知",
   "No problem found in name servers, brokers or consumer groups": "NameServer、Broker 和消费组均未发现问题",
   "More findings": "其他问题",
   "Notes": "值得关注",

@@ -23,6 +23,7 @@ async function main() {
     page.on("request", (request) => void (hangs ? held.push(request) : request.continue()));
     await page.setRequestInterception(true);
     await page.waitForSelector(AGE, { timeout: 60_000 });
+    await page.waitForSelector(".health[data-kind=well]", { hidden: true });
     await fits(page, "age");
     if (picture) await page.screenshot({ path: picture });
     hangs = false;
