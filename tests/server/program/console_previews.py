@@ -1,0 +1,20 @@
+"""The console's previews refuse what the change would, and its events are about what a user has changed."""
+
+import json
+import os
+
+from harness.brokers import SMALL
+from harness.protocols import now_ms
+from harness.servers import NAMES, crocket, page, says, servers, will_say
+
+
+def console(call, **body):
+    return page(f"127.0.0.1:8080/api/{call}", json.dumps(body) if body else "")
+
+
+os.environ["NAMESRV_ADDR"] = NAMES
+servers.start("a", "server --data a", **SMALL, brokerName="broker-a")
+crocket("create topic orders --queues 16")
+servers.start("b", f"broker --data b -n {NAMES}", **SMALL, brokerName="broker-b", listenPort=10921)
+will_say("broker-b", console("cluster"))
+says(r'"next":1024,"nextPart":98\.', console("share", broker="broker-b", topic="orders", part=99, preview=True))
