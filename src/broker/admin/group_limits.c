@@ -44,10 +44,7 @@ bool group_limits_check(struct broker *b, const struct group_config *request, st
     struct consumer_group_info info;
     int64_t size;
     if (!str_is_null(rate) && rate_per_second(rate) <= 0)
-        return refuse(no, REFUSED_INVALID_PARAMETER,
-                      "consume.rate cannot be '%.*s': it is a number of messages from 1 on, per second (100), minute "
-                      "(20/min) or hour (5/h). To stop a group: crocket pause group",
-                      STR_ARG(rate));
+        return refuse(no, REFUSED_INVALID_PARAMETER, RATE_REFUSAL, STR_ARG(rate));
     if ((rate.len || window.len) && group_is_system(request->name))
         return refuse(no, REFUSED_INVALID_PARAMETER,
                       "group %.*s cannot be limited: tools, the mirror or the broker itself read with it",

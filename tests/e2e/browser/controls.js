@@ -149,7 +149,8 @@ async function purge(page) {
 /** @param {Page} page */
 async function rate(page) {
   await page.goto(`${url}/#/group?name=${group}`);
-  await change(page, "Change rate limit", { "consume.rate": markup }, markup);
+  await fill(page, "Change rate limit", { "consume.rate": markup });
+  await says(page, ".change[open] .alarm", markup);
   await change(page, "Change rate limit", { "consume.rate": "1/h", "consume.window": "64" });
   await fill(page, "Change retry policy", { next: "soon" });
   await says(page, ".change[open] .alarm", "Not a number of seconds above 0: soon");

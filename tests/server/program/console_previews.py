@@ -18,3 +18,7 @@ crocket("create topic orders --queues 16")
 servers.start("b", f"broker --data b -n {NAMES}", **SMALL, brokerName="broker-b", listenPort=10921)
 will_say("broker-b", console("cluster"))
 says(r'"next":1024,"nextPart":98\.', console("share", broker="broker-b", topic="orders", part=99, preview=True))
+
+crocket("create group billing")
+for rate, status in {"abc": 400, "0": 400, "-1": 400, "20/min": 200, "": 200}.items():
+    says(f"# status {status}", console("group/change", name="billing", attributes={"consume.rate": rate}, preview=True))

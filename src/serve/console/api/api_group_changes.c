@@ -2,6 +2,7 @@
 #include "client/admin/offset.h"
 #include "client/message/pull.h"
 #include "model/lane.h"
+#include "model/rate.h"
 #include "serve/console/api/api_plan.h"
 
 #include <errno.h>
@@ -44,6 +45,9 @@ int api_change_group(struct api *a)
     if (name == NULL || api_want_attributes(a, &wanted) || api_want_bool(a, "paused", SET_PAUSED, &wanted) ||
         api_planner(a, STR_NULL, &r))
         return -1;
+    const struct str rate = SETTING(&wanted, "consume.rate");
+    if (api_is_preview(a) && rate.len && rate_per_second(rate) <= 0) /* no broker sees a preview */
+        return err_set(&a->err, EINVAL, RATE_REFUSAL, STR_ARG(rate));
     r.finds_by_name = true;
     if (plan_read(&p, &r, PLAN_GROUP, name, &a->err))
         return -1;
