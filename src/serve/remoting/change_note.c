@@ -14,6 +14,7 @@
 #include "broker/history/broker_history.h"
 #include "broker/topic/topic_manager.h"
 #include "client/route.h"
+#include "model/queue_places.h"
 #include "model/topic_retention.h"
 #include "net/trusted.h"
 #include "serve/remoting/broker_face_int.h"
@@ -199,10 +200,10 @@ static const struct json *counterpart(const struct json *object, const struct js
     return NULL;
 }
 
-/* Brokers keep these for themselves. reserve.applied is of interest only if reserve.time stays. */
+/* Brokers and moves keep these for themselves. reserve.applied is of interest only if reserve.time stays. */
 static bool is_implied(struct str name, const struct json *before, const struct json *after)
 {
-    return str_starts(name, STR_LIT("local.")) ||
+    return str_starts(name, STR_LIT("local.")) || str_eqz(name, MOVE_STEP) ||
            (str_eqz(name, RESERVE_APPLIED) && !str_eq(json_str(before, RESERVE_TIME), json_str(after, RESERVE_TIME)));
 }
 

@@ -22,3 +22,7 @@ says(r'"next":1024,"nextPart":98\.', console("share", broker="broker-b", topic="
 crocket("create group billing")
 for rate, status in {"abc": 400, "0": 400, "-1": 400, "20/min": 200, "": 200}.items():
     says(f"# status {status}", console("group/change", name="billing", attributes={"consume.rate": rate}, preview=True))
+
+says("# status 200", console("scale", topic="orders", brokers="broker-a,broker-b"))
+events = will_say('"broker":"broker-b"[^}]*topic orders', console(f"events?from={now_ms() - 600000}&to={now_ms() + 600000}"))
+assert "move.step" not in events, events
