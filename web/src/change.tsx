@@ -63,7 +63,7 @@ function Input(props: { field: Field }): JSX.Element {
   if (long) return <textarea name={name} required={needed} rows={6} defaultValue={value} placeholder={example} />;
   if (number) return <input name={name} type="number" min={0} defaultValue={value} required={needed} placeholder={example} />;
   if (time) return <Moment name={name} />;
-  return <input name={name} type="text" defaultValue={value} required={needed} placeholder={example} autocomplete="off" />;
+  return <input name={name} type="text" defaultValue={value} required={needed} pattern={needed ? ".*\\S.*" : undefined} placeholder={example} autocomplete="off" />;
 }
 
 /** The preview, with the button to confirm. */

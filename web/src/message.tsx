@@ -219,7 +219,7 @@ export function One(props: { message: Message; open?: boolean; note?: ComponentC
         <KeyAndTag message={m} />
         {m.topic.startsWith("%DLQ%") && m.attempts > 0 && <span><span class="soft">{t("Attempts")}:</span> {count(m.attempts)}</span>}
         <span class="size">{bytes(m.size)}{m.text === undefined && ` · ${t("binary")}`}</span>
-        <span class="soft">{m.broker} · {t("Queue")} {m.queue} · {t("Offset")} {count(m.offset)}</span>
+        <span class="soft">{m.broker} · {m.offset < 0 ? t("Not in its queue yet") : `${t("Queue")} ${m.queue} · ${t("Offset")} ${count(m.offset)}`}</span>
         {m.properties[FAILURE] !== undefined && <span class="reason"><span class="soft">{t("Last failure")}:</span> <bdi>{m.properties[FAILURE]}</bdi></span>}
         {!open && <span class="snippet letters">{preview(m)}</span>}
         {props.note}

@@ -317,7 +317,7 @@ export function TopicInput(props: { value: string }): JSX.Element {
   const found = useAnswer<Page<{ name: string }>>("topics", { q: typed }, 0, true).value;
   return (
     <>
-      <input name="topic" defaultValue={props.value} list="topics" autocomplete="off" required onInput={(event) => setTyped(event.currentTarget.value.trim())} />
+      <input name="topic" defaultValue={props.value} list="topics" autocomplete="off" required pattern={".*\\S.*"} onInput={(event) => setTyped(event.currentTarget.value.trim())} />
       <datalist id="topics">{found?.items.map(({ name }) => <option value={name} />)}</datalist>
     </>
   );

@@ -10,7 +10,7 @@ for call in "user/lock", "user/delete":
     assert "locked out" in admin(call, 400, name="admin")["error"]
 assert {user["name"]: user["protected"] and user["enabled"] for user in admin("users")["items"]} == dict(admin=True, inner=True)
 
-for topic in "shop-orders", "bank-loans", "%DLQ%shop-billing":
+for topic in "shop-orders", "bank-loans", "%DLQ%shop-billing", "%RETRY%shop-billing":
     admin("topic/create", name=topic)
 admin("group/create", name="shop-billing")
 admin("group/reset", group="shop-billing", topic="shop-orders", time=0)  # the console reads as a group that is in use
@@ -54,3 +54,4 @@ assert [broker.get("forbidden") for user in (admin, shop) for broker in user("cl
 admin("group/create", name="bank-audit")
 shop("group/settings?name=bank-audit", 403)
 assert "lag" not in shop("group?name=bank-audit")
+assert "user shop exists already" in admin("user/create", 403, **SHOP)["error"]

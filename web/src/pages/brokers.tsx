@@ -226,6 +226,7 @@ function Configuration(props: { name: string; id: string; place: Place }): JSX.E
       </Loaded>
       {chosen !== undefined && (
         <Dialog title={chosen.key} close={() => { choose(undefined); setTurn(turn + 1); }}>
+          <p class="remark">{t("This changes only this server, and not the other replicas of its group")}</p>
           <Form<Effect>
             title={t("Change")}
             call="broker/configure"

@@ -29,9 +29,11 @@ function Letters(props: { group: string; items: Message[] }): JSX.Element {
           <One key={placeOf(m)} message={m} open={props.items.length === 1} note={again ? <span class="good">{t("Resent or dropped")}</span> : undefined}>
             <section hidden={!mayResend}>
               <h2>{t("Resend to the group")}</h2>
+              {m.cut === true && <p class="soft">{t("A body of more than 64 KiB cannot be edited here. It is resent unchanged")}</p>}
+              {m.cut !== true && m.text === undefined && <p class="soft">{t("A binary body cannot be edited here. It is resent unchanged")}</p>}
               <Form
                 title={again ? t("Resend once more") : t("Resend to the group")}
-                about={again ? t("This dead letter has been resent or dropped. The group would get it another time") : undefined}
+                about={again ? t("This dead letter has been resent or dropped. The group would get it another time. An edit went only to the group, and is not shown here") : undefined}
                 call="dead-letter/resend"
                 fields={m.text !== undefined && m.cut !== true ? [{ name: "body", title: t("Body"), long: true, value: m.text, needed: m.text !== "" }] : []}
                 prepare={(given) => ({ group: props.group, id: m.id, broker: m.broker, queue: m.queue, offset: m.offset, once: !again, body: isEdited(given["body"], m) ? given["body"] : undefined })}

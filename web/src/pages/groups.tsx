@@ -182,7 +182,7 @@ function Queues(props: { queues: GroupQueue[]; holders: Holders["clients"] }): J
           { title: t("Last pull"), cell: (q) => time(holder(q)?.asked) },
           { title: t("Committed"), number: true, cell: (q) => count(q.consumed) },
           { title: t("End offset"), number: true, cell: (q) => count(q.end) },
-          { title: t("Last consumed"), by: (q) => q.consumedTime, cell: (q) => time(q.consumedTime) },
+          { title: t("Last consumed message was stored"), by: (q) => q.consumedTime, cell: (q) => time(q.consumedTime) },
         ]}
       />
     </>
