@@ -56,6 +56,7 @@ export function Effects(props: { effect: Effect }): JSX.Element {
       <Warnings texts={e.warnings} />
       {changes.length === 0 ? <p class="soft">{t("Nothing would change")}</p> : (
         <Table
+          cards
           name={t("Preview")}
           items={changes.slice(0, SHOWN)}
           columns={[

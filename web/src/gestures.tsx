@@ -70,6 +70,7 @@ export function Leaving(props: { left: number }): JSX.Element {
 function OneTopic(props: { topic: Carriers }): JSX.Element {
   return (
     <Table
+      cards
       name={t("Preview")}
       items={(props.topic.brokers ?? []).filter((b) => b.queues > 0 || (b.next ?? 0) > 0 || b.leaving)}
       columns={[

@@ -146,7 +146,7 @@ export function Brokers(): JSX.Element {
       <Loaded answer={answer}>
         {(cluster) => (
           <>
-            <p class="soft">{t("Name servers")}: {cluster.nameServers}</p>
+            <p class="soft">{t("Name servers")}: {cluster.nameServers.split(";").join(", ")}</p>
             <Machines cluster={cluster} />
           </>
         )}

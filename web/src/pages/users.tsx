@@ -43,6 +43,7 @@ function One(props: { user: User }): JSX.Element {
       <div>
         {!user.administrator && (
           <Table
+            cards
             name={`${t("Permissions")} ${user.name}`}
             items={user.policies}
             columns={[
