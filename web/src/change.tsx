@@ -6,6 +6,7 @@ import { Effects, Warnings } from "./effects";
 import { fieldOfTime } from "./format";
 import { askAgain } from "./parts";
 import { useMay } from "./rights";
+import { sentence } from "./sentences";
 import { t } from "./words";
 
 export interface Field {
@@ -121,7 +122,7 @@ function Open<T>(props: Wish<T>): JSX.Element {
     try {
       await act();
     } catch (error) {
-      setSaid({ text: (error as Error).message, bad: true });
+      setSaid({ text: sentence((error as Error).message), bad: true });
     }
     running.current = false;
     setBusy(false);

@@ -3,6 +3,7 @@ import type { JSX } from "preact";
 import type { Effect } from "./api";
 import { count, exactDuration, permission } from "./format";
 import { Table } from "./parts";
+import { sentence } from "./sentences";
 import { settings, t } from "./words";
 
 const SHOWN = 50;
@@ -36,7 +37,7 @@ function value(what: string, text: string | undefined): string {
 }
 
 export function Warnings(props: { texts?: string[] }): JSX.Element {
-  return <>{props.texts?.map((text) => <p class="note" role="alert"><strong>{t("Warning")}:</strong> {text}</p>)}</>;
+  return <>{props.texts?.map((text) => <p class="note" role="alert"><strong>{t("Warning")}:</strong> {sentence(text)}</p>)}</>;
 }
 
 export function Effects(props: { effect: Effect }): JSX.Element {

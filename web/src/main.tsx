@@ -3,6 +3,7 @@ import { render, type JSX } from "preact";
 import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
 import { ignoreSecondClick } from "./change";
 import { duration } from "./format";
+import { LanguageButton } from "./language";
 import { BrokerPage, Brokers } from "./pages/brokers";
 import { DeadLetters } from "./pages/dead";
 import { DelayedPage } from "./pages/delayed";
@@ -20,7 +21,7 @@ import { Users } from "./pages/users";
 import { link, useAge, Withheld, type Place } from "./parts";
 import { OnlyFor, Rights } from "./rights";
 import { logOut, seesCluster, type Session } from "./session";
-import { choose, currentLanguage, t } from "./words";
+import { currentLanguage, t } from "./words";
 
 interface PageRow {
   /** The page whose tab is marked. */
@@ -129,13 +130,12 @@ function Age(): JSX.Element {
 
 function Console(props: { session: Session }): JSX.Element {
   const { name: user } = props.session;
-  const [language, setLanguage] = useState(currentLanguage());
+  const [, setLanguage] = useState(currentLanguage());
   const [name = "", query = ""] = useHash().replace(/^#\/?/, "").split("?");
   useSearchKey();
   const page = pages[name] === undefined ? "overview" : name;
   const { tab, show } = pages[page] as PageRow;
   const given = new URLSearchParams(query);
-  const other = language === "en" ? "zh" : "en";
   const section = sections.find(({ tabs }) => tabs.some((one) => one.page === tab));
   const title = section?.tabs.find((one) => one.page === tab)?.title ?? "";
   const usable = (tabs: Tab[] = []): Tab[] => tabs.filter((one) => one.shown?.(props.session) ?? true);
@@ -154,7 +154,7 @@ function Console(props: { session: Session }): JSX.Element {
         <nav aria-label={t("Sections")}>
           {sections.map((one) => usable(one.tabs).slice(0, 1).map((first) => <a href={link(first.page)} aria-current={one === section ? "true" : undefined}>{t(one.title)}</a>))}
         </nav>
-        <button lang={other} onClick={() => { choose(other); setLanguage(other); }}>{other === "zh" ? "中文" : "English"}</button>
+        <LanguageButton chosen={setLanguage} />
         {user !== undefined && <button onClick={() => void logOut()}>{t("Log out")} {user}</button>}
       </header>
       {tabs.length > 1 && (

@@ -3,6 +3,7 @@ import type { ComponentChildren, JSX } from "preact";
 import { useEffect, useState } from "preact/hooks";
 import { Forbidden, get, Missing, query, silentSince, type Page, type Parameters } from "./api";
 import { count, share } from "./format";
+import { sentence } from "./sentences";
 import { t } from "./words";
 
 const AGAIN_MS = 5000;
@@ -123,7 +124,7 @@ export function Loaded<T>(props: { answer: Answer<T>; missing?: ComponentChildre
   if (props.answer.missing && props.missing !== undefined) return <p class="remark" role="status">{props.missing}</p>;
   return (
     <>
-      {error !== undefined && <p class="alarm" role="alert">{error}</p>}
+      {error !== undefined && <p class="alarm" role="alert">{sentence(error)}</p>}
       {value !== undefined ? props.children(value) : error === undefined && <p class="soft">{t("loading")} …</p>}
     </>
   );

@@ -151,7 +151,6 @@ const chinese: Record<string, string> = {
   "New secret key": "新密钥",
   "New user": "新建用户",
   "Permissions": "权限",
-  "permissions": "项权限",
   "Remove": "移除",
   "Resource": "资源",
   "Secret key": "密钥",
@@ -555,7 +554,14 @@ export function t(text: string): string {
   return language === "zh" ? (chinese[text] ?? text) : text;
 }
 
-/** What the console calls something in Chinese, for a search in English texts. Other words stay as they are. */
+/** What RocketMQ's users call the subjects of the manual, if no label of the console has that name. */
+const subjects: Record<string, string> = {
+  "死信队列": "dead letter", "重试": "retry", "限速": "rate", "限流": "rate", "重置位点": "reset offsets", "备份": "backup", "事务": "transaction", "事务消息": "transaction",
+  "顺序消息": "order", "消费者": "consumer", "生产者": "producer", "升级": "upgrade", "安装": "install", "监控": "monitoring", "告警": "alert", "故障切换": "failover",
+  "扩容": "scale", "刷盘": "flush", "广播": "broadcast", "过滤": "filter", "证书": "certificate", "分级存储": "tiered storage",
+};
+
+/** What the console or its users call something in Chinese, for a search in English texts. Other words stay as they are. */
 export function inEnglish(word: string): string {
-  return Object.keys(chinese).find((text) => chinese[text] === word) ?? word;
+  return new Map(Object.entries(subjects)).get(word) ?? Object.keys(chinese).find((text) => chinese[text] === word) ?? word;
 }

@@ -69,7 +69,7 @@ function PageList(props: { found: Found[] }): JSX.Element {
 
 /** The pages by part of the manual, or those that have the words. */
 function Contents(props: { pages: ManualPage[]; words: string }): JSX.Element {
-  const words = props.words.split(/\s+/).filter(Boolean).map((word) => inEnglish(word).toLowerCase());
+  const words = props.words.split(/\s+/).filter(Boolean).flatMap((word) => inEnglish(word).toLowerCase().split(" "));
   const found = search(props.pages, words);
   if (found.length === 0) return <p class="soft">{t("No page has these words")}</p>;
   if (words.length > 0) return <PageList found={found} />;

@@ -2,8 +2,10 @@ import type { ComponentChildren, JSX } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
 import { post, whenSessionEnds } from "../api";
 import { Dialog } from "../change";
+import { LanguageButton } from "../language";
+import { sentence } from "../sentences";
 import { currentSession, readRights, type Session } from "../session";
-import { t } from "../words";
+import { currentLanguage, t } from "../words";
 
 function Login(props: { name?: string; done: (session: Session) => void }): JSX.Element {
   const { name, done } = props;
@@ -24,7 +26,7 @@ function Login(props: { name?: string; done: (session: Session) => void }): JSX.
         <label>{t("Secret key")}<input name="secret" type="password" autocomplete="current-password" required autofocus={name !== undefined} /></label>
         <button class="main">{t("Log in")}</button>
       </form>
-      {error !== undefined && <p class="alarm" role="alert">{error}</p>}
+      {error !== undefined && <p class="alarm" role="alert">{sentence(error)}</p>}
     </div>
   );
 }
@@ -33,6 +35,7 @@ function Login(props: { name?: string; done: (session: Session) => void }): JSX.
 export function Gate(props: { children: (session: Session) => ComponentChildren }): JSX.Element {
   const [session, setSession] = useState<Session | undefined>();
   const [state, setState] = useState<"asking" | "closed" | "open" | "ended">("asking");
+  const [, setLanguage] = useState(currentLanguage());
   const waiting = useRef<(() => void)[]>([]);
   const open = async (found: Session | undefined): Promise<void> => {
     if (found !== undefined) await readRights(found);
@@ -52,7 +55,15 @@ export function Gate(props: { children: (session: Session) => ComponentChildren 
     }));
   }, []);
   if (state === "asking") return <></>;
-  if (session === undefined) return <main id="content" tabIndex={-1}><h1 class="login">Crocket</h1><Login done={(found) => void open(found)} /></main>;
+  if (session === undefined) {
+    return (
+      <main id="content" tabIndex={-1}>
+        <h1 class="login">Crocket</h1>
+        <Login done={(found) => void open(found)} />
+        <p class="login"><LanguageButton chosen={setLanguage} /></p>
+      </main>
+    );
+  }
   return (
     <>
       {props.children(session)}

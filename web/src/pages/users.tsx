@@ -36,7 +36,7 @@ function One(props: { user: User }): JSX.Element {
       <summary>
         <strong>{user.name}</strong>
         <span class="soft">
-          {user.administrator ? t("administrator") : `${t("permissions")}: ${user.policies.length}`}
+          {user.administrator ? t("administrator") : `${t("Permissions")}: ${user.policies.length}`}
           {!user.enabled && ` · ${t("locked")}`}
         </span>
       </summary>
