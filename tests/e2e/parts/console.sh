@@ -271,6 +271,7 @@ part_console() {
     console_controls
     console_browses 'it resends, drops and cancels what it has shown' sorting
     console_browses 'it does what was confirmed, once' confirmed
+    console_browses 'its lists are complete, and what is deleted is gone' complete ${CROCKET_E2E_PICTURES:+"$CROCKET_E2E_PICTURES"}
     console_browses 'it shows the age of its data' age
     if server_stop "$kind" "$dir"; then pass 'console: the server ends well'; else fail 'console: the server ends well'; fi
 }

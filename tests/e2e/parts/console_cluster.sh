@@ -36,7 +36,8 @@ console_of_team() {
     local dir=$E2E_WORK/team
     CROCKET_ADMIN=admin:a-long-secret console_server "$dir"
     step 'console: two teams' console_team_setup &&
-        console_browses "its pages show a team's user its own, and no error" bad_day team ${CROCKET_E2E_PICTURES:+"$CROCKET_E2E_PICTURES"}
+        console_browses "its pages show a team's user its own, and no error" bad_day team ${CROCKET_E2E_PICTURES:+"$CROCKET_E2E_PICTURES"} &&
+        console_browses 'an administrator creates a user, who gets only its own forms' users a-long-secret ${CROCKET_E2E_PICTURES:+"$CROCKET_E2E_PICTURES"}
     step 'console: the server ends well' server_stop crocket "$dir"
 }
 
