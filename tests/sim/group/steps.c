@@ -65,7 +65,7 @@ void all_are_in_sync(void)
 {
     for (size_t i = CONTROLLERS; i < MACHINES; i++)
         for (int n = 0; !is_waited_for(&world.machines[i]); n++, pass(100))
-            CHECK(n < 300, "a replica does not get in sync");
+            CHECK(n < 3000, "a replica does not get in sync"); /* one that was called slow stays out for 30 s or more */
 }
 
 /* Of the others only those reach them that are on the same side. */
