@@ -7,6 +7,7 @@
 #ifndef CROCKET_SDK_CONSUMER_ALONE_H
 #define CROCKET_SDK_CONSUMER_ALONE_H
 
+#include <stdbool.h>
 #include <stdint.h>
 
 struct intake;
