@@ -9,10 +9,7 @@ class Row(Operation):
     is_random = False
     needs_older = True
     left_out = ("stream",)
-    limit = (
-        "stream topics have to be deleted first; after its start, release 0.1.0 lets lower priorities pass those that it is still loading from disk; "
-        "it delivers purged and expired messages again"
-    )
+    limit = "stream topics have to be deleted first"
 
     def run(self, trial):
         for machine in trial.servers():
