@@ -107,16 +107,17 @@ static int64_t dump_file(const struct fs *fs, const struct retained_file *f, con
     for (const struct part_queue *q = footer.queues; q && q < footer.queues + footer.n_queues; q++) {
         if (filter->topic && !str_eqz(q->topic, filter->topic))
             continue;
-        for (uint32_t at = q->at, end = q->at + q->size; at < end && n != filter->count; at += v.size) {
+        for (uint32_t at = q->at, end = q->at + q->size; at < end && n >= 0 && (filter->count < 0 || n < filter->count);
+             at += v.size) {
             if (end > footer.bytes || msg_decode(records + at, end - at, &v) != MSG_OK) {
                 sink->damage(sink->arg, f->path, f->from, end - at);
                 break;
             }
-            if (v.m.physical_offset >= filter->from && v.m.physical_offset < filter->to &&
-                store_dump_matches(filter, &v)) {
-                sink->message(sink->arg, &v, v.m.physical_offset);
-                n++;
-            }
+            if (v.m.physical_offset < filter->from || v.m.physical_offset >= filter->to)
+                continue;
+            int64_t more = store_dump_record(filter, &v, v.m.physical_offset,
+                                             filter->count < 0 ? -1 : filter->count - n, sink, err);
+            n = more < 0 ? -1 : n + more;
         }
     }
     part_footer_free(&footer);

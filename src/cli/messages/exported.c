@@ -110,9 +110,8 @@ int exported_check_target(const char *topic, struct err *err)
 static bool is_left_out(const struct json *doc, const struct msg *m)
 {
     int transaction = m->sys_flag & MSG_FLAG_TRANSACTION_MASK;
-    return is_internal(m->topic) || (m->sys_flag & MSG_FLAG_INNER_BATCH) ||
-           transaction == MSG_FLAG_TRANSACTION_PREPARED || transaction == MSG_FLAG_TRANSACTION_ROLLBACK ||
-           !json_bool(doc, "bodyCRCMatches", true);
+    return is_internal(m->topic) || transaction == MSG_FLAG_TRANSACTION_PREPARED ||
+           transaction == MSG_FLAG_TRANSACTION_ROLLBACK || !json_bool(doc, "bodyCRCMatches", true);
 }
 
 enum exported exported_read(struct arena *arena, struct str line, int64_t number, struct msg *out, struct str *broker,
@@ -125,6 +124,13 @@ enum exported exported_read(struct arena *arena, struct str line, int64_t number
                 "line %" PRId64
                 " is not a message as \"crocket store export\" and \"crocket tail --json\" write them%s%s",
                 number, doc ? "" : ": ", doc ? "" : why.text);
+        return EXPORTED_WRONG;
+    }
+    if (out->sys_flag & MSG_FLAG_INNER_BATCH) { /* leaving it out would lose many messages behind one count */
+        err_set(err, EINVAL,
+                "line %" PRId64 " is a whole batch, which is damaged or was exported before release 0.7.0: export it "
+                "again, or remove the line to give its messages up",
+                number);
         return EXPORTED_WRONG;
     }
     if (broker)

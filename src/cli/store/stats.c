@@ -3,6 +3,7 @@
 #include "base/need.h"
 #include "cli/cmd.h"
 #include "cli/store/store_tool.h"
+#include "message/multi_dispatch.h"
 #include "store/offline/dump.h"
 
 #include <errno.h>
@@ -22,8 +23,12 @@ struct sums {
 
 static void add_message(struct topic_sum *t, const struct msg_view *v)
 {
-    if (t->messages++ == 0)
+    int64_t base;
+    int32_t count;
+    if (t->messages == 0)
         t->first_time = v->m.store_time;
+    t->messages +=
+        (v->m.sys_flag & MSG_FLAG_INNER_BATCH) && msg_inner_batch(v->m.properties, &base, &count) ? count : 1;
     t->last_time = v->m.store_time;
     t->bytes += v->size;
     t->body_bytes += (int64_t)v->m.body.len;
@@ -101,7 +106,7 @@ int store_tool_stats(const struct args *a, const char *dir)
     struct err err = {0};
     struct sums s = {.damaged_bytes = 0};
     struct store_dump_filter f;
-    struct store_dump_sink sink = {&s, message, damage, store_tool_progress};
+    struct store_dump_sink sink = {&s, message, damage, store_tool_progress, .takes_batches = true};
     if (store_tool_filter(a, &f, &err))
         return cmd_fail(&err);
     int64_t n = store_dump_messages(fs_real(), dir, args_get(a, "commitlog"), &f, &sink, &err);

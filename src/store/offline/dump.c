@@ -4,20 +4,74 @@
  */
 #include "store/offline/dump.h"
 
+#include "message/inner_batch.h"
 #include "message/topic_names.h"
 #include "store/log/cursor.h"
 #include "store/offline/files.h"
 
+#include <assert.h>
 #include <errno.h>
 #include <inttypes.h>
 #include <string.h>
 
-bool store_dump_matches(const struct store_dump_filter *f, const struct msg_view *v)
+static bool has_key(const struct store_dump_filter *f, const struct msg *m)
 {
-    bool has_topic = f->topic ? str_eqz(v->m.topic, f->topic) : !str_eqz(v->m.topic, MARKER_TOPIC);
-    return has_topic && (f->queue_id < 0 || v->m.queue_id == f->queue_id) && v->m.store_time >= f->since &&
-           (v->m.store_time < f->until || f->until == INT64_MAX) &&
-           (f->key == NULL || msg_has_key(v->m.properties, str_from(f->key)));
+    return f->key == NULL || msg_has_key(m->properties, str_from(f->key));
+}
+
+/* Each message becomes an ordinary record, so that an import can store it anywhere. */
+static int64_t dump_batch(const struct store_dump_filter *f, const struct inner_batch *b, const struct msg *record,
+                          int64_t offset, int64_t most, const struct store_dump_sink *sink)
+{
+    struct buf properties = {0}, one = {0};
+    struct msg_view v;
+    struct msg m;
+    int64_t n = 0;
+    for (int32_t i = 0; i < b->count && n != most; i++) {
+        buf_clear(&one);
+        uint8_t *at = inner_batch_message(b, record, i, &properties, &m) ? buf_extend(&one, msg_record_size(&m)) : NULL;
+        if (at == NULL) {
+            n = -1;
+            break;
+        }
+        if (!has_key(f, &m))
+            continue;
+        msg_encode(at, &m);
+        [[maybe_unused]] enum msg_decode_status status = msg_decode(at, one.len, &v);
+        assert(status == MSG_OK);
+        sink->message(sink->arg, &v, offset);
+        n++;
+    }
+    buf_free(&properties);
+    buf_free(&one);
+    return n;
+}
+
+int64_t store_dump_record(const struct store_dump_filter *f, const struct msg_view *v, int64_t offset, int64_t most,
+                          const struct store_dump_sink *sink, struct err *err)
+{
+    struct inner_batch b;
+    const bool has_topic = f->topic ? str_eqz(v->m.topic, f->topic) : !str_eqz(v->m.topic, MARKER_TOPIC);
+    if (!has_topic || (f->queue_id >= 0 && v->m.queue_id != f->queue_id) || v->m.store_time < f->since ||
+        (v->m.store_time >= f->until && f->until != INT64_MAX))
+        return 0;
+    /* The messages of a damaged batch would get new checksums. */
+    const bool unpacks = (v->m.sys_flag & MSG_FLAG_INNER_BATCH) && !sink->takes_batches && msg_crc_ok(v);
+    const enum inner_result result = unpacks ? inner_batch_open(&v->m, INNER_READ_MAX, &b) : INNER_MALFORMED;
+    if (result == INNER_UNSUPPORTED)
+        return err_set(err, ENOTSUP,
+                       "cannot read the batch at commit log offset %" PRId64
+                       ": this program was built without the library that decompresses it",
+                       offset);
+    if (result == INNER_MALFORMED || result == INNER_TOO_LARGE) {
+        if (!has_key(f, &v->m))
+            return 0;
+        sink->message(sink->arg, v, offset);
+        return 1;
+    }
+    const int64_t n = result == INNER_OK ? dump_batch(f, &b, &v->m, offset, most, sink) : -1;
+    inner_batch_free(&b);
+    return n < 0 ? err_set(err, ENOMEM, "out of memory for the batch at commit log offset %" PRId64, offset) : n;
 }
 
 /* Moves the cursor to the next valid record, and reports what lies before it. False: there is none. */
@@ -54,9 +108,11 @@ static int64_t dump(struct clog_files *log, const struct store_dump_filter *filt
                 n = err_sys(err, -error, "cannot read the commit log at offset %" PRId64, scan.pos);
             break;
         }
-        if ((v.m.queue_offset < below || below == INT64_MAX) && store_dump_matches(filter, &v)) {
-            sink->message(sink->arg, &v, offset);
-            n++;
+        if (v.m.queue_offset < below || below == INT64_MAX) {
+            int64_t more = store_dump_record(filter, &v, offset, filter->count < 0 ? -1 : filter->count - n, sink, err);
+            n = more < 0 ? -1 : n + more;
+            if (n < 0)
+                break;
         }
         clog_cursor_report(&scan, sink->progress, sink->arg);
     }

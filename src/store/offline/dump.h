@@ -29,10 +29,13 @@ struct store_dump_sink {
      * NULL. Returns their number, or -1 with err. */
     int64_t (*older)(const struct fs *fs, const char *dir, int64_t log_min, const struct store_dump_filter *filter,
                      const struct store_dump_sink *sink, struct err *err);
+    bool takes_batches; /* a batch is passed on as the one record that it is */
 };
 
-/* Applies all of the filter but the log offsets and the count. */
-bool store_dump_matches(const struct store_dump_filter *f, const struct msg_view *v);
+/* Passes the messages of a record to the sink, at most `most` (-1: all). Applies all of the filter but the log offsets and the
+ * count. A batch gives its single messages, unless it is damaged. Returns their number, or -1 with err. */
+int64_t store_dump_record(const struct store_dump_filter *f, const struct msg_view *v, int64_t offset, int64_t most,
+                          const struct store_dump_sink *sink, struct err *err);
 
 /* Passes the messages that match the filter to the sink. commitlog: folders of the commit log, separated by ','; NULL:
  * the folder commitlog in dir. Returns the number of messages, -1 with err. */

@@ -215,7 +215,20 @@ def a_stream_keeps_delays_and_transactions():
     assert sorted(bodies(gather(lambda: client.consume("mixed", "mixed"), 4))) == ["a", "b", "committed", "delayed"]
 
 
-servers.start("server", "server --http-port 8085", enablePropertyFilter="true", enableLmq="true", enableMultiDispatch="true", grpcClientConsumerMinLongPollingTimeoutMillis=10)
+def an_export_has_single_messages():
+    exported = crocket("store export data -t stream").stdout
+    assert [json.loads(line)["body"] for line in exported.splitlines()] == BODIES, exported
+    assert [json.loads(line)["body"] for line in crocket("store export data -t stream -k ID45").stdout.splitlines()] == ["m45"]
+    assert json.loads(crocket("store stats data -t stream --json").stdout)["messages"] == len(BODIES)
+    create("restored", "--stream")
+    crocket(f"store import --namesrvAddr {NAMES} -t restored", input=exported)
+    assert crocket("tail restored --from-beginning --end --raw").stdout.split() == BODIES
+    whole = json.dumps(json.loads(exported.splitlines()[1]) | dict(sysFlag=INNER_BATCH))
+    refused = crocket(f"store import --namesrvAddr {NAMES} -t restored", input=whole, check=False)
+    assert refused.returncode == 1 and "whole batch" in refused.stderr, refused
+
+
+servers.start("server", "server --http-port 8085 --data data", enablePropertyFilter="true", enableLmq="true", enableMultiDispatch="true", grpcClientConsumerMinLongPollingTimeoutMillis=10)
 client, sdk, web = Remoting(NAMES), Grpc(NAMES), Http(lambda: ["127.0.0.1:8085"])
 create("stream", BATCH_TOPIC)
 a_batch_is_checked()
@@ -224,6 +237,7 @@ pulls_get_single_messages()
 one_message_is_sent_back()
 pops_acknowledge_each_message()
 commands_show_single_messages()
+an_export_has_single_messages()
 a_rate_is_not_exceeded_by_a_batch()
 a_lane_takes_single_messages_of_a_stream()
 other_batches_stay_with_the_base_group()
