@@ -54,4 +54,4 @@ assert [broker.get("forbidden") for user in (admin, shop) for broker in user("cl
 admin("group/create", name="bank-audit")
 shop("group/settings?name=bank-audit", 403)
 assert "lag" not in shop("group?name=bank-audit")
-assert "user shop exists already" in admin("user/create", 403, **SHOP)["error"]
+assert "user shop exists already" in admin("user/create", 403, name="shop", secret="another-long-one")["error"]
