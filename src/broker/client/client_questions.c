@@ -72,10 +72,16 @@ static bool read_message(struct broker *b, const struct caller *c, struct str id
     struct msg_host host;
     struct msg_view view;
     int64_t offset;
-    if (!str_is_null(id) && msg_id_parse(id, &host, &offset) &&
-        named_record_read(b->store, c, offset, record, &view) == READ_FOUND)
-        return caller_may(c, MAY_SUB, RESOURCE_TOPIC, view.m.topic, no);
-    return refuse(no, REFUSED_SYSTEM_ERROR, "there is no message with the id <%.*s> on this broker", STR_ARG(id));
+    if (str_is_null(id) || !msg_id_parse(id, &host, &offset) ||
+        named_record_read(b->store, c, offset, record, &view) != READ_FOUND)
+        return refuse(no, REFUSED_SYSTEM_ERROR, "there is no message with the id <%.*s> on this broker", STR_ARG(id));
+    if (!caller_may(c, MAY_SUB, RESOURCE_TOPIC, view.m.topic, no))
+        return false;
+    /* The consumer's handler would get all messages of the batch as one body. */
+    return !(view.m.sys_flag & MSG_FLAG_INNER_BATCH) ||
+           refuse(no, REFUSED_ILLEGAL_OPERATION,
+                  "the id <%.*s> names a whole batch; reset the group to have its messages consumed again",
+                  STR_ARG(id));
 }
 
 bool client_consume_directly(struct broker *b, const struct caller *c, const struct consume_question *q,

@@ -13,6 +13,7 @@ from harness.servers import NAMES, crocket, page, printed, servers
 
 COMPRESSED, INNER_BATCH = 0x301, 0xC0
 JAVA_4_9, JAVA_5 = 409, 501
+CONSUME_DIRECTLY = 309
 BATCH_TOPIC = "--attribute queue.type=BatchCQ"
 BODIES = ["single", *(f"m{n}" for n in range(1, 81))]  # m1 to m40 are one plain batch, and the others a compressed one
 
@@ -112,6 +113,17 @@ def one_message_is_sent_back():
         place = pull(JAVA_4_9, offset=n)[0]["place"]
         client.at(client.writer("stream"), SEND_BACK, dict(offset=place, group="pulls", delayLevel=1, originMsgId=f"ID{n}", originTopic="stream"))
     assert bodies(gather(lambda: client.retries("stream", "pulls"), 2)) == ["m5", "m45"]
+
+
+def a_whole_batch_is_not_consumed_directly():
+    offset_id = client.put(SEND_BATCH, "direct", entries(range(2)), dict(UNIQ_KEY=uuid.uuid4().hex))[1]["msgId"]
+    fields = dict(consumerGroup="pulls", clientId="any", msgId=offset_id, brokerName="broker-a")
+    try:
+        client.at(client.writer("direct"), CONSUME_DIRECTLY, fields)
+    except Refused as refusal:
+        assert "names a whole batch" in str(refusal), refusal
+    else:
+        raise AssertionError("a consumer was to get a batch as one message")
 
 
 def pops_acknowledge_each_message():
@@ -235,6 +247,8 @@ a_batch_is_checked()
 fill("stream")
 pulls_get_single_messages()
 one_message_is_sent_back()
+create("direct", "--stream")
+a_whole_batch_is_not_consumed_directly()
 pops_acknowledge_each_message()
 commands_show_single_messages()
 an_export_has_single_messages()
