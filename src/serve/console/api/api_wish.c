@@ -56,13 +56,18 @@ static bool is_value(const struct json *node, const struct wanted_value *w)
            !(number_of(node) < number_of(w->json) || number_of(node) > number_of(w->json));
 }
 
+static bool ends_step(char c)
+{
+    return c == '.' || c == '[' || c == ']';
+}
+
 /* Takes the next step of a path such as items.0.sku or items[0].sku. */
 static bool next_step(struct str *path, struct str *step)
 {
-    while (path->len && memchr(".[]", *path->ptr, 3))
+    while (path->len && ends_step(*path->ptr))
         *path = str_skip(*path, 1);
     size_t len = 0;
-    while (len < path->len && !memchr(".[]", path->ptr[len], 3))
+    while (len < path->len && !ends_step(path->ptr[len]))
         len++;
     *step = str_trim(str_make(path->ptr, len));
     *path = str_skip(*path, len);
