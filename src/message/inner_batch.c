@@ -77,6 +77,21 @@ enum inner_result inner_batch_check(const struct msg *record, size_t max_bytes, 
     return result;
 }
 
+static bool list_hidden(struct inner_batch *b)
+{
+    struct str name, value;
+    size_t n = PLACE_NAMES;
+    for (struct str rest = buf_str(&b->common); msg_property_next(&rest, &name, &value);)
+        n++;
+    if ((b->hidden = malloc(n * sizeof *b->hidden)) == NULL)
+        return false;
+    memcpy(b->hidden, of_record, PLACE_NAMES * sizeof *b->hidden);
+    b->hidden_count = PLACE_NAMES;
+    for (struct str rest = buf_str(&b->common); b->hidden_count < n && msg_property_next(&rest, &name, &value);)
+        b->hidden[b->hidden_count++] = name;
+    return true;
+}
+
 static enum inner_result fill(const struct msg *record, size_t max_bytes, struct inner_batch *b)
 {
     size_t longest;
@@ -91,7 +106,7 @@ static enum inner_result fill(const struct msg *record, size_t max_bytes, struct
         return result;
     msg_properties_without(&b->common, record->properties, of_record, RECORD_NAMES);
     b->starts = malloc((size_t)b->count * sizeof *b->starts);
-    if (b->starts == NULL || !buf_ok(&b->entries) || !buf_ok(&b->common))
+    if (b->starts == NULL || !buf_ok(&b->entries) || !buf_ok(&b->common) || !list_hidden(b))
         return INNER_NO_MEMORY;
     return find_entries(buf_str(&b->entries), b->count, b->starts, &longest) ? INNER_OK : INNER_MALFORMED;
 }
@@ -109,6 +124,7 @@ void inner_batch_free(struct inner_batch *b)
 {
     buf_free(&b->entries);
     buf_free(&b->common);
+    free(b->hidden);
     free(b->starts);
     *b = (struct inner_batch){0};
 }
@@ -132,13 +148,14 @@ bool inner_batch_message(const struct inner_batch *b, const struct msg *record, 
     [[maybe_unused]] bool found = msg_batch_next(&rest, &e, &bad);
     assert(found);
     buf_clear(properties);
-    msg_properties_without(properties, e.properties, of_record, PLACE_NAMES);
-    /* Only a batch that another program has stored can lack the room for these additions. */
+    /* Only a batch that another program has stored can lack the room for the additions. */
+    const bool has_room = e.properties.len + 1 + ID_PROPERTY_SIZE + b->common.len <= MSG_PROPERTIES_MAX;
+    msg_properties_without(properties, e.properties, b->hidden, has_room ? b->hidden_count : PLACE_NAMES);
     if (properties->len + ID_PROPERTY_SIZE <= MSG_PROPERTIES_MAX &&
         str_is_null(msg_property(e.properties, STR_LIT(MSG_PROP_UNIQ_KEY))))
         add_id(properties, record, index);
-    if (properties->len + b->common.len <= MSG_PROPERTIES_MAX)
-        buf_add_str(properties, buf_str(&b->common)); /* of a repeated name, the last value counts */
+    if (has_room)
+        buf_add_str(properties, buf_str(&b->common));
     if (properties->len > MSG_PROPERTIES_MAX)
         properties->len = MSG_PROPERTIES_MAX; /* drops only the last separator, which is optional */
     *out = *record;

@@ -24,7 +24,9 @@ enum inner_result {
 struct inner_batch {
     struct buf entries; /* the decompressed body */
     struct buf common;  /* the properties of the batch that each message gets */
-    uint32_t *starts;   /* position of each message in `entries` */
+    struct str *hidden; /* the names that a message cannot set for itself, among them those in `common` */
+    size_t hidden_count;
+    uint32_t *starts; /* position of each message in `entries` */
     int32_t count;
 };
 

@@ -183,6 +183,22 @@ static void each_message_has_a_lasting_id(void **state)
         buf_free(&records[i]);
 }
 
+static void a_property_of_the_batch_replaces_that_of_a_message(void **state)
+{
+    struct buf entries = {0}, record = {0};
+    struct msg_view v;
+    struct put_result r;
+    msg_batch_add(&entries, 0, STR_LIT("0"), STR_LIT("UNIQ_KEY\1id\2TAGS\1own\2"));
+    struct store_msg m = fixture_msg(f.s, "B", 0, buf_str(&entries), STR_LIT("INNER_NUM\0011\2TAGS\1all\2"));
+    m.m.sys_flag = BATCH_FLAGS;
+    m.batch_messages = 1;
+    assert_int_equal(store_put(f.s, &m, &r), PUT_OK);
+    assert_int_equal(store_read_message(f.s, queue(), 0, &record, &v), READ_FOUND);
+    assert_true(str_eqz(v.m.properties, "UNIQ_KEY\1id\2TAGS\1all\2"));
+    buf_free(&entries);
+    buf_free(&record);
+}
+
 /* Earlier versions did not check a batch. */
 static void a_malformed_batch_is_one_message(void **state)
 {
@@ -200,6 +216,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_reader_that_unpacks_gets_the_log_itself, setup, teardown),
         cmocka_unit_test_setup_teardown(a_compressed_batch_stays_whole_only_from_its_beginning, setup, teardown),
         cmocka_unit_test_setup_teardown(each_message_has_a_lasting_id, setup, teardown),
+        cmocka_unit_test_setup_teardown(a_property_of_the_batch_replaces_that_of_a_message, setup, teardown),
         cmocka_unit_test_setup_teardown(a_malformed_batch_is_one_message, setup, teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
