@@ -5,6 +5,7 @@
 #include "admin/print/safe_text.h"
 #include "admin/queues_wait.h"
 #include "model/attribute_times.h"
+#include "model/attributes.h"
 #include "wire/remoting/signature.h"
 
 #include <errno.h>
@@ -175,10 +176,21 @@ static const char *difference(struct plain *p, const struct plan_master *m, cons
                       STR_ARG(to->value.len ? to->value : STR_LIT("default")));
 }
 
+static bool is_fixed(struct str key)
+{
+    for (size_t i = 0; i < topic_attribute_rules.count; i++)
+        if (str_eqz(key, topic_attribute_rules.rules[i].name))
+            return topic_attribute_rules.rules[i].fixed;
+    return false;
+}
+
 int plain_check_unchanged(struct plain *p, const struct kv_table *wanted, struct err *err)
 {
     SETTINGS_EACH(x, wanted) {
         const struct plan_master *m = plan_differs(&p->plan, wanted, x->key);
+        if (m && is_fixed(x->key))
+            return err_set(err, EEXIST, "%s %s exists as another kind (%s), which cannot change. Choose another name",
+                           p->kind, p->name, difference(p, m, x));
         if (m)
             return err_set(err, EEXIST, "%s %s exists, and this would change it (%s). To do that: crocket set %s %s",
                            p->kind, p->name, difference(p, m, x), p->kind, p->name);

@@ -215,7 +215,13 @@ def a_stream_refuses_what_it_lacks():
         assert "is a stream topic" in str(refusal), refusal
     else:
         raise AssertionError("a stream topic has taken a message for a lite topic")
-    assert "stream: true" in crocket("export").stdout
+    fails("create topic stream --stream", "cannot change")
+
+
+def a_restored_stream_stays_one():
+    crocket("delete topic clicks")
+    until(lambda: crocket("restore topic clicks --as former", check=False).returncode == 0, 30, "it is restored")
+    assert "stream: true" in crocket("export --prefix former").stdout
 
 
 def a_stream_keeps_delays_and_transactions():
@@ -256,4 +262,5 @@ a_rate_is_not_exceeded_by_a_batch()
 a_lane_takes_single_messages_of_a_stream()
 other_batches_stay_with_the_base_group()
 a_stream_refuses_what_it_lacks()
+a_restored_stream_stays_one()
 a_stream_keeps_delays_and_transactions()
