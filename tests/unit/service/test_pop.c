@@ -1293,7 +1293,7 @@ static void progress_waits_until_replicas_have_the_retry(void **state)
     int64_t checkpoint = cq_next(store_queue(b->store, log, id, false)) - 1, end = store_log_end(b->store);
     int64_t copied = atomic_exchange(&b->copied, end);
     clock_forward(70000);
-    pop_revive_step(b->revive);
+    AWAIT((pop_revive_step(b->revive), store_log_end(b->store) > end)); /* the checkpoint may not be visible yet */
     assert_true(store_log_end(b->store) > end && store_wait_flushed(b->store, store_log_end(b->store)));
     pop_revive_step(b->revive);
     assert_true(offset_query(b->offsets, STR_LIT(REVIVE_GROUP), log, id) < checkpoint);
