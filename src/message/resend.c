@@ -1,5 +1,6 @@
 #include "message/resend.h"
 
+#include "message/attempts.h"
 #include "message/failure_reason.h"
 #include "message/first_time.h"
 #include "message/multi_dispatch.h"
@@ -48,11 +49,17 @@ static const char *const of_delivery[] = {
 
 /* A dead letter needs these to return to its group. */
 static const char *const of_retries[] = {
-    MSG_PROP_RETRY_TOPIC,      MSG_PROP_ORIGIN_MESSAGE_ID,
-    MSG_PROP_FIRST_POP_TIME,   "RECONSUME_TIME",
-    "MAX_RECONSUME_TIMES",     "ORIGIN_GROUP",
-    MSG_PROP_DLQ_ORIGIN_TOPIC, MSG_PROP_DLQ_ORIGIN_MSG_ID,
-    MSG_PROP_FAILURE_REASON,   NULL,
+    MSG_PROP_RETRY_TOPIC,
+    MSG_PROP_ORIGIN_MESSAGE_ID,
+    MSG_PROP_FIRST_POP_TIME,
+    "RECONSUME_TIME",
+    "MAX_RECONSUME_TIMES",
+    "ORIGIN_GROUP",
+    MSG_PROP_DLQ_ORIGIN_TOPIC,
+    MSG_PROP_DLQ_ORIGIN_MSG_ID,
+    MSG_PROP_FAILURE_REASON,
+    MSG_PROP_ATTEMPTS,
+    NULL,
 };
 
 static bool is_among(const char *const *names, struct str name)

@@ -13,6 +13,7 @@
  */
 #include "broker/send/send_back.h"
 
+#include "base/minmax.h"
 #include "broker/access/named_record.h"
 #include "broker/access/removed_shard.h"
 #include "broker/broker_int.h"
@@ -30,6 +31,7 @@
 #include "broker/send/send_int.h"
 #include "broker/timer/timer.h"
 #include "broker/topic/topic_manager.h"
+#include "message/attempts.h"
 #include "message/failure_reason.h"
 #include "message/multi_dispatch.h"
 #include "message/topic_names.h"
@@ -81,6 +83,7 @@ static void next_properties(struct buf *out, const struct msg *m, int level)
         {MSG_PROP_WAIT, sizeof MSG_PROP_WAIT - 1},
         {MSG_PROP_DELAY, sizeof MSG_PROP_DELAY - 1},
         {MSG_PROP_ORIGIN_MESSAGE_ID, sizeof MSG_PROP_ORIGIN_MESSAGE_ID - 1},
+        {MSG_PROP_ATTEMPTS, sizeof MSG_PROP_ATTEMPTS - 1},
         /* Without these two properties the retry is not delivered to the lite topic or light message queues of the
          * first message. */
         {MSG_PROP_MULTI_DISPATCH, sizeof MSG_PROP_MULTI_DISPATCH - 1},
@@ -98,13 +101,15 @@ static void next_properties(struct buf *out, const struct msg *m, int level)
     msg_property_add(out, STR_LIT(MSG_PROP_ORIGIN_MESSAGE_ID), origin);
 }
 
-/* An ordered pop does not store a message again after a failure, so its reason is still with the queue. */
-static void add_reason(struct broker *b, const struct send_back_args *a, const struct msg *m, struct buf *properties)
+/* An ordered pop does not store a message again after a failure, so its attempts and reason are still with the queue. */
+static void add_failure(struct broker *b, const struct send_back_args *a, const struct msg *m, struct buf *properties)
 {
     struct delivery_facts popped = {0};
     struct arena arena = {0};
-    if (a->reason.len == 0)
-        pop_ordered_state(b, m->topic, a->group, m->queue_id, m->queue_offset, &arena, &popped);
+    pop_ordered_state(b, m->topic, a->group, m->queue_id, m->queue_offset, &arena, &popped);
+    const int64_t attempts = max_i64(popped.repeated, m->reconsume_times);
+    if (a->delay_level == DELAY_LEVEL_UNTRIED && attempts > 0)
+        msg_property_add_i64(properties, STR_LIT(MSG_PROP_ATTEMPTS), attempts);
     failure_reason_set(properties, a->reason.len ? a->reason : popped.failure);
     arena_free(&arena);
 }
@@ -138,7 +143,7 @@ static bool put_again(struct broker *b, const struct send_back_args *a, const st
     if (!refused_topics_admit_retry(b->refused, pop_normal_topic(origin, a->group), msg_record_size(old), no))
         return false;
     next_properties(&props, old, delay.level);
-    add_reason(b, a, old, &props);
+    add_failure(b, a, old, &props);
     m.properties = buf_str(&props);
     m.topic = t->name;
     m.queue_id = queue_id;

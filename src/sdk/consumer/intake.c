@@ -11,6 +11,7 @@
 
 #include "base/log.h"
 #include "base/minmax.h"
+#include "message/attempts.h"
 #include "os/clock.h"
 #include "sdk/consumer/alone.h"
 #include "sdk/consumer/consumer.h"
@@ -313,7 +314,7 @@ void intake_add(struct held_message *h)
     /* A dead letter brings along the attempts of its former group. */
     bool is_retry = h->m->reconsume_times > 0 && !topic_is_dead_letter(str_from(h->m->topic));
     if (is_retry && retry_left(h, POP_RETRIES) < 0 && lease_has_run_alone(h->m)) {
-        retry_send_back(h, -1);
+        retry_send_back(h, DELAY_LEVEL_UNTRIED);
         return;
     }
     intake_move(h->lease, LEASE_WAITING);

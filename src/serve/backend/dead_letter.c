@@ -12,6 +12,7 @@
 
 #include "base/list.h"
 #include "broker/send/batch_member.h"
+#include "message/attempts.h"
 #include "os/workers.h"
 #include <stdlib.h>
 
@@ -26,6 +27,7 @@ struct dead_letter {
     struct net_address peer;
     struct arena arena;
     struct receipt receipt;
+    bool is_untried;
 };
 
 static struct dead_letter *new_letter(struct backend *be, const struct caller *c, const struct receipt *r)
@@ -84,7 +86,7 @@ static void store_dead_letter(struct work *w)
         .group = l->receipt.group,
         .stored_in = receipt_message(&l->arena, &l->receipt).key.topic,
         .physical_offset = l->receipt.physical_offset,
-        .delay_level = -1,
+        .delay_level = l->is_untried ? DELAY_LEVEL_UNTRIED : -1,
     };
     struct refusal no;
     bool done = backend_send_back(l->backend, &l->by, l->receipt.pop.broker_name, &args, &no);
@@ -105,13 +107,14 @@ static void store_dead_letter(struct work *w)
 }
 
 bool delivery_to_dead_letters(struct backend *be, struct workers *workers, const struct caller *c,
-                              const struct receipt *r, const struct letter_report *report)
+                              const struct receipt *r, bool is_untried, const struct letter_report *report)
 {
     struct dead_letter *l = new_letter(be, c, r);
     if (l == NULL)
         return false;
     l->work.run = store_dead_letter;
     l->report = *report;
+    l->is_untried = is_untried;
     if (workers_add(workers, &l->work))
         return true;
     free_letter(l);

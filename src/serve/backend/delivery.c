@@ -67,7 +67,7 @@ static bool deliver_one(struct recipient *r, int32_t attempts, const struct pop_
     } else if (!r->waits(r)) {
         delivery_give_back(r, &receipt);
     } else if (before >= attempts && !is_unread_letter) {
-        (void)delivery_to_dead_letters(r->backend, r->workers, r->caller, &receipt,
+        (void)delivery_to_dead_letters(r->backend, r->workers, r->caller, &receipt, true,
                                        &(struct letter_report){.to.loop = r->loop});
     } else {
         r->take(r, &receipt, before + 1, m);

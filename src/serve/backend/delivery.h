@@ -47,9 +47,10 @@ struct letter_report {
     void *arg;
     struct net_ref to; /* its loop acknowledges the message */
 };
-/* Moves a message to the group's dead-letter queue, and acknowledges it. Returns false if too many wait for that. */
+/* Moves a message to the group's dead-letter queue, and acknowledges it. Returns false if too many wait for that.
+ * is_untried: no consumer has got it from this pop (message/attempts.h). */
 bool delivery_to_dead_letters(struct backend *be, struct workers *workers, const struct caller *c,
-                              const struct receipt *r, const struct letter_report *report);
+                              const struct receipt *r, bool is_untried, const struct letter_report *report);
 /* Acknowledges a message on the given event loop, without reporting the result. */
 void acknowledge_silently(struct backend *be, struct net_loop *loop, const struct caller *c, const struct receipt *r);
 

@@ -5,6 +5,7 @@
 #include "serve/http/face_int.h"
 
 #include "base/utf8.h"
+#include "message/attempts.h"
 #include "message/failure_reason.h"
 
 enum { RESPONSE_FULL = 16 << 20 };
@@ -75,7 +76,7 @@ static bool read_properties(struct port_call *c, struct str stored, struct http_
     m->properties = arena_alloc(&c->arena, n * sizeof *m->properties);
     for (rest = stored; m->properties && msg_property_next(&rest, &name, &value);)
         if (!msg_property_has_meaning(name) && !str_eqz(name, MSG_PROP_SHARDING_KEY) &&
-            !str_eqz(name, MSG_PROP_FAILURE_REASON))
+            !str_eqz(name, MSG_PROP_FAILURE_REASON) && !str_eqz(name, MSG_PROP_ATTEMPTS))
             m->properties[m->property_count++] = (struct http_property){name, value};
     m->id = msg_property(stored, STR_LIT(MSG_PROP_UNIQ_KEY));
     m->failure_reason = failure_reason_of(stored);

@@ -2,6 +2,7 @@
 
 #include "base/codec/base64.h"
 #include "client/message/pull.h"
+#include "message/attempts.h"
 #include "message/first_time.h"
 #include "message/unpack.h"
 
@@ -61,7 +62,8 @@ void api_write_message(struct jw *w, const struct msg *m, struct str broker, siz
                JW("offsetId", str_make(id, msg_id_format(id, &m->store_host, m->physical_offset))),
                JW("topic", m->topic), JW("broker", broker), JW("queue", m->queue_id), JW("offset", m->queue_offset),
                JW("stored", msg_first_time(m)), JW("born", m->born_time),
-               JW("from", str_make(host, msg_host_format(&m->born_host, host))), JW("attempts", m->reconsume_times));
+               JW("from", str_make(host, msg_host_format(&m->born_host, host))),
+               JW("attempts", dead_letter_attempts(m)));
     write_properties(w, m->properties);
     write_body(w, m, most);
     jw_end_object(w);

@@ -258,7 +258,7 @@ static void handle_forward(struct grpc_call *c, const void *request)
         reply(c, &s.pb);
     else if (r.physical_offset < 0)
         reply_status(c, PB_INVALID_RECEIPT_HANDLE, "commit log offset is empty");
-    else if (!delivery_to_dead_letters(backend_of(c), face_of(c)->workers, CALLER(c), &r,
+    else if (!delivery_to_dead_letters(backend_of(c), face_of(c)->workers, CALLER(c), &r, false,
                                        &(struct letter_report){forwarded, face_of(c), c->stream}))
         reply_status(c, PB_TOO_MANY_REQUESTS, "too many messages wait for the dead letter queue: try again later");
 }
