@@ -413,6 +413,19 @@ static void a_lag_that_comes_from_a_limit_is_a_note(void **state)
     assert_non_null(strstr(said, "keeps growing"));
 }
 
+#define LIMITED(rate)                                                                                                  \
+    ALIVE, TREND("1000", "{'ackTps':20.0,'heldBy':'consume.rate'}"), CONSUMERS,                                        \
+    {                                                                                                                  \
+        REQ_GET_SUBSCRIPTIONGROUP_CONFIG, .body = "{'attributes':{'consume.rate':'" rate "'}}"                         \
+    }
+
+static void a_limit_is_not_blamed_for_what_it_lets_pass_in_a_moment(void **state)
+{
+    static const struct canned_answer high[] = {LIMITED("10000/s")}, low[] = {LIMITED("10000/min")};
+    assert_string_equal(DOCTOR(high), "");
+    assert_non_null(strstr(DOCTOR(low), "because its consume.rate holds them back"));
+}
+
 /* The last messages were held back a moment ago. */
 static void a_limit_without_a_lag_is_no_finding(void **state)
 {
@@ -720,6 +733,7 @@ int main(void)
         cmocka_unit_test(a_lag_that_keeps_growing_is_a_problem),
         cmocka_unit_test(bursts_late_commits_and_pauses_are_no_growing_lag),
         cmocka_unit_test(a_lag_that_comes_from_a_limit_is_a_note),
+        cmocka_unit_test(a_limit_is_not_blamed_for_what_it_lets_pass_in_a_moment),
         cmocka_unit_test(a_limit_without_a_lag_is_no_finding),
         cmocka_unit_test(new_dead_letters_are_told),
         cmocka_unit_test(lapsed_groups_are_named_and_a_mirror_is_no_group_to_delete),

@@ -7,6 +7,7 @@
 #include "client/admin/connection.h"
 #include "client/admin/doctor/doctor_int.h"
 #include "client/admin/group.h"
+#include "model/rate.h"
 
 #include <errno.h>
 #include <stdlib.h>
@@ -16,6 +17,7 @@ enum {
     LONG_MS = 600000, /* a message that has waited for so long is reported */
     BEHIND = 1000,    /* smallest lag to report if the broker does not say how long messages wait, as Java's */
     BLOCKED_MAX = 8,  /* blocked queues to report for one group */
+    COMMIT_S = 5,     /* consumers that pull commit this often */
 };
 
 /* Lag of a group on all brokers. */
@@ -54,8 +56,8 @@ static bool find_consumers(struct doctor *d, struct str group, struct rmq_consum
     return false;
 }
 
-/* Asks the first master that answers, as a group is paused on all masters. */
-static bool is_paused(struct doctor *d, struct str group)
+/* Asks the first master that answers, as all masters have the same settings. Returns NULL if none does. */
+static const struct json *settings_of(struct doctor *d, struct str group)
 {
     for (size_t i = 0; i < d->brokers.count; i++) {
         struct look *l = &d->brokers.items[i];
@@ -65,11 +67,25 @@ static bool is_paused(struct doctor *d, struct str group)
         if (l->err.code || l->id != 0)
             continue;
         if (rmq_group_config(&d->client, l->address, group, &config, &typed, &why) == 0)
-            return str_eqz(kv_table_get(&config, STR_LIT("consumeEnable")), "false");
+            return typed;
         if (why.code == ETIMEDOUT)
             l->err = why;
     }
-    return false;
+    return NULL;
+}
+
+static bool is_paused(struct doctor *d, struct str group)
+{
+    return !json_bool(settings_of(d, group), "consumeEnable", true);
+}
+
+/* A rate also spaces out the reads of a group that keeps up. What it lets pass between two commits is no backlog. */
+static bool is_held_back(struct doctor *d, struct str group, const struct group_lag *all)
+{
+    if (all->behind <= 0 || all->trend.held_by != HOLD_RATE)
+        return all->behind > 0 && all->trend.held_by == HOLD_WINDOW;
+    const struct str rate = json_str(json_get(settings_of(d, group), "attributes"), "consume.rate");
+    return (double)all->behind > rate_per_second(rate) * COMMIT_S;
 }
 
 /* Returns whether any was reported. */
@@ -114,7 +130,7 @@ static void check_group(struct doctor *d, struct str group, const struct group_l
     if (report_blocked(d, group, all)) /* that explains the lag, and more consumers would not help */
         return;
     /* A window that stays full while nothing is committed is no explanation: a consumer is stuck. */
-    if (lag > 0 && (all->trend.held_by == HOLD_RATE || all->trend.held_by == HOLD_WINDOW)) {
+    if (is_held_back(d, group, all)) {
         doctor_finds(d, all->trend.held_by == HOLD_RATE ? TROUBLE_RATE_LIMITED : TROUBLE_WINDOW_FULL, OF(group),
                      OF(lag));
         if (all->trend.held_by == HOLD_RATE || all->trend.ack_tps > 0)
