@@ -1,12 +1,16 @@
 /*
  * A disk that hangs often works for an instant in between. So a long call is remembered after its end, and the memory
  * fades at half the speed of the clock: the longer the disk has hung, the longer it takes to count as working again.
+ *
+ * The time in which the whole process has stood still is not the disk's, so the watch begins anew after it.
  */
 #include <errno.h>
 
 #include "base/log.h"
+#include "base/minmax.h"
 #include "model/disk_limits.h"
 #include "os/clock.h"
+#include "os/standstill.h"
 #include "store/clean.h"
 #include "store/store_int.h"
 
@@ -24,17 +28,33 @@ enum {
 /* Less than the gap to diskSpaceCleanForciblyRatio, around which a disk stays that deletes early to make room. */
 #define NEARLY_FULL_MARGIN 0.025
 
+/* Returns the time, or the end of a later standstill. */
+static int64_t counts_from(int64_t ms)
+{
+    const int64_t ended_ms = standstill_ended_ms();
+    return ended_ms ? max_i64(ms, ended_ms) : ms;
+}
+
+/* A call that ends together with a standstill may be remembered before anybody has noticed that. */
+static int64_t remembered_ms(const struct disk_timer *t, int64_t now)
+{
+    const int64_t began = t->began;
+    return counts_from(began) == began ? (t->forgotten - now) / FADING : 0;
+}
+
 void disk_timer_remember(struct disk_timer *t, int64_t took_ms, int64_t now)
 {
-    int64_t forgotten = now + FADING * (took_ms < REMEMBER_MAX_MS ? took_ms : REMEMBER_MAX_MS);
-    if (forgotten > t->forgotten)
-        t->forgotten = forgotten;
+    const int64_t began = counts_from(now - took_ms), kept_ms = min_i64(now - began, REMEMBER_MAX_MS);
+    if (kept_ms <= remembered_ms(t, now))
+        return;
+    t->forgotten = now + FADING * kept_ms;
+    t->began = began;
 }
 
 int64_t disk_timer_running_ms(const struct disk_timer *t)
 {
     int64_t since = atomic_load_explicit(&t->since, memory_order_acquire);
-    return since ? clock_mono_ms() - since : 0;
+    return since ? clock_mono_ms() - counts_from(since) : 0;
 }
 
 static void look_at_wait(int64_t wait_ms, int64_t limit_ms, struct disk_facts *out)
@@ -47,7 +67,7 @@ static void look_at_wait(int64_t wait_ms, int64_t limit_ms, struct disk_facts *o
 static void look_at_timer(const struct disk_timer *t, int64_t limit_ms, struct disk_facts *out)
 {
     int64_t running = disk_timer_running_ms(t);
-    int64_t remembered = (t->forgotten - clock_mono_ms()) / FADING;
+    int64_t remembered = remembered_ms(t, clock_mono_ms());
     look_at_wait(running > remembered ? running : remembered, limit_ms, out);
 }
 
@@ -76,7 +96,7 @@ void store_disk_facts(const struct store *s, struct disk_facts *out)
     look_at_timer(&w->probe, sync_limit, out);
     /* The probe's thread may hang in other work, as when it creates the next file of the log. */
     if (w->has_probed && !atomic_load(&s->dead))
-        look_at_wait(clock_mono_ms() - w->synced_ms - PROBE_MS, sync_limit, out);
+        look_at_wait(clock_mono_ms() - counts_from(w->synced_ms) - PROBE_MS, sync_limit, out);
     look_at_error(clog_error(s->log), out);
     look_at_error(w->probe_error, out);
 }

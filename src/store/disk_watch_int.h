@@ -9,6 +9,7 @@
 struct disk_timer {
     _Atomic int64_t since;     /* when the running call began; 0: none is running */
     _Atomic int64_t forgotten; /* when the memory of the last long call will have faded */
+    _Atomic int64_t began;     /* when that call began */
 };
 
 struct disk_watch {

@@ -27,6 +27,7 @@
 #include "os/host.h"
 #include "os/limits.h"
 #include "os/log_queue.h"
+#include "os/standstill.h"
 #include "os/thread.h"
 #include "serve/backend/own_readiness.h"
 #include "wire/remoting/signature.h"
@@ -115,11 +116,14 @@ void server_process_stop(struct server_process *s)
 /* Waits until the server has to stop, and returns why. */
 static const char *wait_for_end(const struct server_conf *c, const sigset_t *ends)
 {
-    const struct timespec between_checks = {.tv_nsec = 200000000};
+    const struct timespec between_checks = {.tv_nsec = (c->ephemeral ? 200 : STANDSTILL_TICK_MS) * 1000000L};
     int number;
-    while ((number = c->ephemeral ? sigtimedwait(ends, NULL, &between_checks) : sigwaitinfo(ends, NULL)) < 0)
+    standstill_tick(clock_mono_ms());
+    while ((number = sigtimedwait(ends, NULL, &between_checks)) < 0) {
+        standstill_tick(clock_mono_ms());
         if (c->ephemeral && ephemeral_is_orphan())
             return "the end of its parent process";
+    }
     return number == SIGINT ? "SIGINT" : "SIGTERM";
 }
 

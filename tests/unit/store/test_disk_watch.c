@@ -2,6 +2,7 @@
 #include "unit/store/store_fixture.h"
 
 #include "os/clock.h"
+#include "os/standstill.h"
 #include <errno.h>
 
 static struct fs odd_fs;
@@ -123,6 +124,29 @@ static void the_probe_measures_how_full_the_disk_is(void **state)
     fixture_free(&f);
 }
 
+/* Runs last, since the process keeps the standstill. */
+static void a_standstill_of_the_process_is_no_hang(void **state)
+{
+    struct fixture f;
+    make(&f, FLUSH_ASYNC);
+    struct disk_timer *append = &f.s->disk.append;
+    const int64_t later_ms = clock_mono_ms() + 3600000; /* so that a slow machine adds no time of its own */
+    has_begun(f.s, append, 100000);
+    disk_timer_end(append, clock_mono_ms());
+    disk_timer_begin(&f.s->disk.probe, clock_mono_ms() - 100000);
+    standstill_tick(later_ms - 60000);
+    standstill_tick(later_ms - 60000 + STANDSTILL_TICK_MS);
+    assert_true(facts(&f).is_overdue);
+    standstill_tick(later_ms);
+    assert_false(facts(&f).is_overdue);
+    disk_timer_end(&f.s->disk.probe, later_ms);
+    assert_false(facts(&f).is_overdue);
+    disk_timer_begin(append, later_ms);
+    disk_timer_end(append, later_ms + 5000);
+    assert_true(facts(&f).is_overdue);
+    fixture_free(&f);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -130,6 +154,7 @@ int main(void)
         cmocka_unit_test(a_hang_is_remembered_for_a_while),
         cmocka_unit_test(an_idle_store_tries_its_disk),
         cmocka_unit_test(the_probe_measures_how_full_the_disk_is),
+        cmocka_unit_test(a_standstill_of_the_process_is_no_hang),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
