@@ -109,6 +109,7 @@ paths:
                 required: [well, findings]
                 properties:
                   well: {type: boolean, description: No finding is a problem}
+                  stopped: {type: string, description: "The hosts whose brokers were stopped less than 45 s ago, which is no finding yet"}
                   findings: {type: array, items: {$ref: "#/components/schemas/Finding"}}
                   machines:
                     type: array

@@ -446,6 +446,7 @@ export interface Finding {
 /** What is wrong, the worst first. Each of `machines` sums up the findings of its machine. */
 export interface Health {
   well: boolean;
+  stopped?: string;
   findings: Finding[];
   machines: Finding[];
 }

@@ -33,14 +33,21 @@ function Caused(props: { by: Finding; all: Finding[] }): JSX.Element | null {
   );
 }
 
+/** stopped: machines that may only be restarting. */
+function NoProblem(props: { stopped?: string }): JSX.Element {
+  return props.stopped === undefined
+    ? <><strong>{t("Healthy")}</strong><span class="soft">{t("No problem found in name servers, brokers or consumer groups")}</span></>
+    : <><strong>{t("Stopped a moment ago")}: {props.stopped}</strong><span class="soft">{t("If this is a restart, its brokers are back soon")}</span></>;
+}
+
 function Findings(props: { health: Health }): JSX.Element {
   const [open, setOpen] = useState(false);
-  const { well, findings, machines } = props.health;
+  const { well, stopped, findings, machines } = props.health;
   const faults = [...machines, ...findings.filter((one) => one.machine === undefined)];
   const [worst, ...others] = well ? [undefined, ...faults] : faults;
   return (
-    <div class="health" data-kind={worst?.kind ?? "well"}>
-      <p role="status">{worst === undefined ? <><strong>{t("Healthy")}</strong><span class="soft">{t("No problem found in name servers, brokers or consumer groups")}</span></> : <Told of={worst} />}</p>
+    <div class="health" data-kind={worst?.kind ?? (stopped === undefined ? "well" : "note")}>
+      <p role="status">{worst === undefined ? <NoProblem stopped={stopped} /> : <Told of={worst} />}</p>
       {others.length > 0 && (
         <button aria-expanded={open} onClick={() => setOpen(!open)}>{t(well ? "Notes" : "More findings")}: {count(others.length)}</button>
       )}

@@ -331,6 +331,8 @@ const chinese: Record<string, string> = {
   "Consumers finish what is left": "消费剩余消息",
   "topics": "个主题",
   "Healthy": "一切正常",
+  "Stopped a moment ago": "刚刚停止",
+  "If this is a restart, its brokers are back soon": "如果是在重启，其 Broker 很快会恢复",
   "The cluster's health is not known": "集群健康状况未知",
   "No problem found in name servers, brokers or consumer groups": "NameServer、Broker 和消费组均未发现问题",
   "More findings": "其他问题",

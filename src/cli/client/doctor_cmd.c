@@ -5,6 +5,7 @@
 #include "cli/cmd.h"
 #include "client/admin/doctor/doctor.h"
 #include "client/tls_option.h"
+#include "model/gone_broker.h"
 
 #include <errno.h>
 
@@ -66,7 +67,12 @@ static size_t print(struct output *out, const struct findings *found)
         if (str_is_null(f->machine))
             print_finding(out, f);
     }
-    if (found->count == 0)
+    if (out->json && found->stopped.len)
+        jw_kstr(&out->w, "stopped", found->stopped);
+    if (found->count == 0 && found->stopped.len)
+        output_text(out, "Nothing found yet: brokers on %.*s were stopped a moment ago, and have %d s to return.\n",
+                    STR_ARG(found->stopped), GONE_RESTART_MS / 1000);
+    else if (found->count == 0)
         output_text(out, "Nothing found: name servers, brokers and groups are healthy.\n");
     if (found->open_to.len)
         output_text(out, "Who can connect: %.*s.\n", STR_ARG(found->open_to));

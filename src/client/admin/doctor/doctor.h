@@ -21,6 +21,7 @@ struct findings {
     size_t count;
     struct finding *machines; /* one for each machine that is down. It sums up the items with the same `machine` */
     size_t machine_count;
+    struct str stopped; /* hosts whose brokers were stopped a moment ago, which is no finding yet; null: none */
     struct str open_to; /* who can connect to the brokers; null if they do not say */
     struct str refused; /* reason why brokers refuse this user, so that their state is unknown; null if they answer */
 };

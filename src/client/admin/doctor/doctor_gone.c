@@ -127,6 +127,18 @@ static void check_stopped(struct doctor *d, const struct gone_broker *g)
         doctor_finds(d, TROUBLE_BROKER_STOPPED, OF(g->broker_name), OF(doctor_age(age, g->for_ms)));
 }
 
+/* A restart must raise no alarm, but nobody should read "healthy" meanwhile. */
+static void note_restarting(struct doctor *d, const struct gone_broker *g)
+{
+    const struct look *broker = doctor_look_at(&d->brokers, g->addr);
+    const struct str host = address_host(g->addr), others = d->found.stopped;
+    if ((broker && broker->err.code == 0) || str_has_item(others, ',', host))
+        return;
+    d->found.stopped =
+        others.len ? arena_join(d->arena, ", ", (struct str[]){others, host}, 2) : arena_str(d->arena, host);
+    d->no_memory |= str_is_null(d->found.stopped);
+}
+
 void doctor_checks_gone(struct doctor *d)
 {
     bool told = false;
@@ -136,6 +148,8 @@ void doctor_checks_gone(struct doctor *d)
         for (size_t k = 0; k < gone->count; k++)
             if (is_latest(d, i, &gone->items[k]))
                 told |= check_gone(d, &gone->items[k]);
+        for (size_t k = 0; k < gone->restarting_count; k++)
+            note_restarting(d, &gone->restarting[k]);
     }
     for (size_t i = 0; d->info->broker_count && i < d->namesrvs.count; i++)
         for (size_t k = 0; k < d->namesrvs.items[i].gone.stopped_count; k++)
