@@ -26,9 +26,14 @@ size_t text_columns(struct str text)
     return width;
 }
 
+struct str text_start(struct str text, size_t width)
+{
+    return str_make(text.ptr, fitting(text, &width));
+}
+
 struct str wrap_line(struct str *rest, size_t width, enum long_words long_words)
 {
-    struct str line = str_make(rest->ptr, fitting(*rest, &width));
+    struct str line = text_start(*rest, width);
     const char *space = line.len < rest->len ? memrchr(line.ptr, ' ', line.len + 1) : NULL;
     if (line.len < rest->len && space == NULL && long_words == LONG_WORDS_STAY) {
         space = memchr(rest->ptr, ' ', rest->len);

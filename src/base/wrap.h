@@ -5,6 +5,7 @@
 #include "base/buf.h"
 
 size_t text_columns(struct str text);
+struct str text_start(struct str text, size_t width); /* returns as much of it as fits */
 
 enum long_words { LONG_WORDS_STAY, LONG_WORDS_BREAK };
 /* Takes from the front of *rest the words that fit into a line. If not even the first one fits, `long_words` decides. */

@@ -1,8 +1,11 @@
 /* "crocket where": shows where a message is, and what each consumer group has done with it. */
+#include "admin/print/message_text.h"
 #include "admin/print/output.h"
 #include "admin/print/safe_text.h"
 #include "admin/print/time_text.h"
 #include "admin/print/where_text.h"
+#include "base/need.h"
+#include "base/wrap.h"
 #include "cli/cmd.h"
 #include "client/admin/where.h"
 #include "client/admin/where_discards.h"
@@ -12,7 +15,7 @@
 #include <errno.h>
 #include <stdio.h>
 
-enum { TIMEOUT_MS = 10000 };
+enum { TIMEOUT_MS = 10000, BODY_COLUMNS = 60, BODY_BYTES = 256 /* more than fit into those */ };
 
 static const struct arg_option options[] = {
     {"t", "topic", "TOPIC", false, "topic of the message (default: search all topics)"},
@@ -47,6 +50,25 @@ static void print_groups(struct output *o, const struct rmq_where *w)
     output_table_end(o);
 }
 
+/* Tells apart the messages of one key, such as the steps of an order. */
+static void print_content(struct output *o, const struct msg_view *v)
+{
+    const struct str tag = msg_property(v->m.properties, STR_LIT(MSG_PROP_TAGS));
+    struct buf plain = {0}, safe = {0};
+    const char *packed;
+    struct str body = message_body(v, &plain, &packed);
+    safe_text(&safe, str_make(body.ptr, body.len < BODY_BYTES ? body.len : BODY_BYTES), "");
+    body = need_text(&safe);
+    const struct str start = text_start(body, BODY_COLUMNS);
+    output_text(o, "  %s%.*s%s", tag.len ? "tag " : "", STR_ARG(tag), tag.len ? ", " : "");
+    if (packed)
+        output_text(o, "body packed with %s\n", packed);
+    else
+        output_text(o, "body: %.*s%s\n", STR_ARG(start), start.len < body.len ? "..." : "");
+    buf_free(&plain);
+    buf_free(&safe);
+}
+
 static void print_message(struct output *o, const struct rmq_where *w)
 {
     const struct rmq_found *f = &w->found;
@@ -62,6 +84,7 @@ static void print_message(struct output *o, const struct rmq_where *w)
     if (f->waits == WAITS_NOT)
         output_text(o, ", queue %d, offset %lld", m->queue_id, (long long)m->queue_offset);
     output_text(o, "\n");
+    print_content(o, &f->v);
     if (w->place != PLACE_QUEUE)
         output_text(o, "  %s\n", where_place_text(w, text));
     if (w->copy_of.len)

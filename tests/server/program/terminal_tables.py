@@ -40,7 +40,10 @@ topic = shows(
 )
 assert "reserve" not in topic, topic
 shows("group shop", r"\AGroup shop\n  members +0\n  lag +1,2\d\d\n  dead letters +0$", r"^  retries +3$", r"^orders  1,2\d\d$")
-shows("where order-17", r"^GROUP  STATE$", r"^shop   \w")
+shows("where order-17", "^  body: lamp$", r"^GROUP  STATE$", r"^shop   \w")
+crocket("send steps --key step --tag paid -m", "\x1b[2J" + "密" * 5000)  # large enough to be compressed
+shows("where step", r"^  tag paid, body: \\x1B\[2J密{26}\.\.\.$")
+crocket("delete topic steps")
 shows("top --once", r"\ABROKER +ID  ADDRESS ", r"^orders .* 1,2\d\d$")
 
 # Rare columns appear when they have something to say.
