@@ -754,6 +754,8 @@ paths:
                               reason: {type: string, description: Why it was discarded}
                               failure: {type: string, description: The last reason that a consumer has given for failing on it}
                               before: {type: integer, description: Messages in front of it that the group has not consumed}
+                              blockedBy: {type: string, description: The id of the message that has held up its queue for 5 s or more}
+                              blocks: {type: boolean, description: That is the message itself}
 
   /api/topic/create:
     post:

@@ -319,6 +319,8 @@ export interface Where {
       unknown?: string;
       attempts: number;
       mayBeMore?: boolean;
+      blockedBy?: string;
+      blocks?: boolean;
       time?: number;
       client?: string;
       before?: number;

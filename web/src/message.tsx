@@ -57,6 +57,7 @@ const states = {
 };
 
 function stateOf(g: Where["messages"][number]["groups"][number]): string {
+  if (g.blockedBy !== undefined) return g.blocks === true ? t("Holds up its queue") : `${t("Behind a message that holds up its queue")}: ${g.blockedBy}`;
   const more = g.heldBy ? heldBy(g.heldBy) : g.detail ? t(g.detail) : g.lane;
   return t(states[g.state]) + (more ? `: ${more}` : "");
 }

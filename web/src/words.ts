@@ -300,6 +300,8 @@ const chinese: Record<string, string> = {
   "Keep this page open": "请保持此页面打开",
   "This list is incomplete": "此列表不完整",
   "A broker may not remember which dead letters were resent": "有 Broker 可能不会记住哪些死信已重新投递",
+  "Holds up its queue": "正在阻塞其队列",
+  "Behind a message that holds up its queue": "排在阻塞队列的消息之后",
   "A message blocks a queue": "一条消息阻塞了队列",
   "This client's filter rejects the message, which waits for": "该客户端的过滤条件不接受这条消息，消息正在等待",
   "Make it a dead letter": "将其转为死信",

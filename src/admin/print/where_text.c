@@ -1,5 +1,6 @@
 #include "admin/print/where_text.h"
 
+#include "admin/print/amount.h"
 #include "admin/print/time_text.h"
 
 #include <stdarg.h>
@@ -72,9 +73,24 @@ static const char *discarded_text(const struct rmq_where_group *g, const char *w
                when);
 }
 
+static const char *blocked_text(const struct rmq_where_group *g, char out[WHERE_TEXT])
+{
+    char span[AMOUNT_TEXT];
+    const int64_t seconds = g->blocker.ms / 1000;
+    amount_text((double)seconds, AMOUNT_SECONDS, span);
+    if (g->is_blocker)
+        return say(out, "has held up its queue for %s: the consumer %.*s does not get past it%s (deliveries: %d)", span,
+                   STR_ARG(g->blocker.consumer), g->may_be_more ? ", and does not report its attempts" : "",
+                   g->attempts);
+    return say(out, "%s: it is behind the message %.*s, which has held up the queue for %s",
+               g->state == STATE_UNREAD ? "not consumed yet" : "in flight", STR_ARG(g->blocker.id), span);
+}
+
 const char *where_state_text(const struct rmq_where_group *g, char out[WHERE_TEXT])
 {
     char time[TIME_TEXT], when[TIME_TEXT + 8] = "";
+    if (g->blocker.ms)
+        return blocked_text(g, out);
     if (g->time_ms)
         snprintf(when, sizeof when, " at %s", time_text(g->time_ms, time));
     switch (g->state) {

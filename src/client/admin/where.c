@@ -180,6 +180,8 @@ static void write_group(struct jw *out, const struct rmq_where_group *g)
         jw_kstr(out, "failure", g->failure);
     if (g->state == STATE_UNREAD)
         jw_members(out, JW("before", g->before), JW("heldBy", hold_name(g->held_by)));
+    if (g->blocker.ms)
+        jw_members(out, JW("blockedBy", g->blocker.id), JW_BOOL("blocks", g->is_blocker));
     if (g->state == STATE_OTHER_LANE)
         jw_kstr(out, "lane", g->lane);
     if (g->state == STATE_DISCARDED)

@@ -4,6 +4,7 @@
 #define CROCKET_CLIENT_ADMIN_WHERE_STATE_H
 
 #include "client/message/query.h"
+#include "model/blocker.h"
 #include "model/discard.h"
 #include "model/hold.h"
 
@@ -40,7 +41,9 @@ struct rmq_where_group {
     double tps;                           /* messages a second that the group consumes */
     const struct discard_record *discard; /* for STATE_DISCARDED */
     bool was_fetched;                     /* for STATE_DISCARDED: a consumer had got it before */
-    bool has_lost_retries;                /* as in struct delivery_facts */
+    struct blocker blocker;               /* the message that holds up its queue: itself, or one in front of it */
+    bool is_blocker;
+    bool has_lost_retries; /* as in struct delivery_facts */
 };
 
 /* Returns the state in the message's queue, whatever has become of its retries. f->address must be set. */
