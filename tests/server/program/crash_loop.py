@@ -51,7 +51,7 @@ for start in range(7):
 
 for group in CRASHING:
     text = will_say(rf"may crash the consumers of group {group}: .* of topic orders has stood still at offset 1 for \d", "doctor")
-    assert f"crocket skip group {group} --id {poison}" in text, text
+    assert f"crocket skip group {group} --id {poison}" in text and f"crocket where {poison}" in text, text
     says("no message with this id blocks", f"skip group {group} --id {last}")
     assert printed(f"skip group {group} --id {poison}")["result"] == "skipped"
     assert consume(group).stdout == "3\n"
