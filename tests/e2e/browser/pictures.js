@@ -28,7 +28,7 @@ const events = [
   { at: free + 5 * MINUTE, event: "disk-good", kind: "good", broker: "broker-c", text: "The disk of broker broker-c at 10.0.0.3:10911 has enough free space again", mend: "Nothing to do", words: ["broker-c", "10.0.0.3:10911"] },
   { at: free, event: "accepts", kind: "good", broker: "broker-c", text: "Broker broker-c accepts all messages again", mend: "Nothing to do", words: ["broker-c"] },
   { at: full, event: "refused", kind: "bad", broker: "broker-c", text: "Broker broker-c refused messages (48213): the disk is full", mend: "Fix the cause; crocket doctor may show more", words: ["broker-c", "48213", "the disk is full"] },
-  { at: left, event: "group-left", kind: "bad", broker: "broker-a", text: "The group billing lost its last consumer", mend: "Start its consumers, unless they were stopped on purpose", words: ["billing"] },
+  { at: left, event: "group-left", kind: "note", broker: "broker-a", text: "The group billing lost its last consumer", mend: "Start its consumers, unless they were stopped on purpose", words: ["billing"] },
   { at: now - 20 * HOUR, event: "changed", kind: "note", broker: "broker-a", text: "rita changed topic orders: writeQueueNums=16", mend: "", words: ["rita", "topic orders", "writeQueueNums=16"] },
 ];
 

@@ -107,7 +107,7 @@ static void the_cluster_has_its_worst_groups_and_events(void **state)
     assert_int_equal(exit_code, 0);
     has(shown, "\nlag of mail ");
     has(shown, " 54.3k ");
-    has(shown, "  BAD   The group mail lost its last consumer\n                           Start its consumers");
+    has(shown, "  note  The group mail lost its last consumer\n                           Start its consumers");
     has(shown, " older ones: --events shows all\n");
     assert_null(strchr(shown, '\x1b'));
     assert_null(strstr(shown, "No answer"));
