@@ -45,14 +45,18 @@ static const char exit_codes[] =
 
 static void print_all(void)
 {
-    printf("usage: crocket admin COMMAND [OPTIONS]\n\ncommands:\n");
+    struct buf out = {0};
+    buf_add_lit(&out, "usage: crocket admin COMMAND [OPTIONS]\n\ncommands:\n");
     const struct admin_command *c;
     for (size_t i = 0; (c = admin_command_at(i)); i++)
-        printf("  %-24s %s\n", c->name, c->about);
-    printf(
+        buf_printf(&out, "  %-24s %s\n", c->name, c->about);
+    buf_printf(
+        &out,
         "\n\"crocket admin help COMMAND\" shows the options of a command. --dry-run shows what a command would change,\n"
         "--watch repeats a read-only command.\n%s",
         exit_codes);
+    terminal_print_lines(need_text(&out), 0);
+    buf_free(&out);
 }
 
 static size_t all_options(const struct admin_command *c, struct arg_option out[OPTIONS_MAX])
@@ -80,8 +84,7 @@ int admin_print_help(const struct admin_command *c)
     if (c->notes)
         buf_printf(&out, "\n%s", c->notes);
     buf_printf(&out, "\n%s", exit_codes);
-    if (buf_ok(&out))
-        fwrite(out.data, 1, out.len, stdout);
+    terminal_print_lines(need_text(&out), 0);
     buf_free(&out);
     return 0;
 }

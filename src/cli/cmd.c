@@ -2,6 +2,7 @@
 
 #include "admin/plain/words.h"
 #include "admin/print/safe_text.h"
+#include "admin/print/terminal.h"
 #include "base/need.h"
 #include "client/plain_error.h"
 #include "message/topic_names.h"
@@ -21,7 +22,8 @@ void cmd_help(const char *usage, const char *text, const struct arg_option *opti
         buf_add_lit(&out, "\noptions:\n");
         args_help(&out, options, count);
     }
-    cmd_print(&out);
+    terminal_print_lines(need_text(&out), 0);
+    buf_free(&out);
 }
 
 void cmd_print(struct buf *out)

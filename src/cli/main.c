@@ -1,5 +1,7 @@
 /* Finds the subcommand and runs it. */
 #include "admin/admin.h"
+#include "admin/print/terminal.h"
+#include "base/need.h"
 #include "base/similar.h"
 #include "cli/cmd.h"
 #include "cli/completion/completion.h"
@@ -153,7 +155,8 @@ static void print_client_options(void)
 {
     struct buf out = {0};
     args_help(&out, client_options, CLIENT_OPTIONS);
-    cmd_print(&out);
+    terminal_print_lines(need_text(&out), 0);
+    buf_free(&out);
 }
 
 /* Returns whether the subcommand has commands, each with its own help, which includes the options of clients. */
@@ -199,20 +202,22 @@ static int help(int argc, char **argv)
         return run_subcommand(argc > 2 ? 3 : 2,
                               (char *[]){argv[1], of_admin ? word : option, argc > 2 ? argv[2] : NULL, NULL});
     }
-    struct buf pages = {0};
-    printf("crocket %s: Apache RocketMQ's name server, broker and tools in one program\n\n"
-           "usage: crocket [SUBCOMMAND] [OPTIONS]\n",
-           CROCKET_VERSION);
+    struct buf out = {0};
+    buf_printf(&out,
+               "crocket %s: Apache RocketMQ's name server, broker and tools in one program\n\n"
+               "usage: crocket [SUBCOMMAND] [OPTIONS]\n",
+               CROCKET_VERSION);
     for (size_t i = 0; i < SUBCOMMANDS; i++) {
         if (subcommands[i].heading)
-            printf("\n%s:\n", subcommands[i].heading);
-        printf("  %-12s %s\n", subcommands[i].name, subcommands[i].about);
+            buf_printf(&out, "\n%s:\n", subcommands[i].heading);
+        buf_printf(&out, "  %-12s %s\n", subcommands[i].name, subcommands[i].about);
     }
-    printf("\npages of the manual:\n");
-    manual_list(&pages);
-    cmd_print(&pages);
-    printf("\n\"crocket help PAGE\" shows a page, and \"crocket SUBCOMMAND --help\" explains a subcommand.\n"
-           "Exit codes: 0 done, 1 failed, 2 wrong option or value.\n");
+    buf_add_lit(&out, "\npages of the manual:\n");
+    manual_list(&out);
+    buf_add_lit(&out, "\n\"crocket help PAGE\" shows a page, and \"crocket SUBCOMMAND --help\" explains a subcommand.\n"
+                      "Exit codes: 0 done, 1 failed, 2 wrong option or value.\n");
+    terminal_print_lines(need_text(&out), 0);
+    buf_free(&out);
     return 0;
 }
 

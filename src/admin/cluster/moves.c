@@ -92,11 +92,14 @@ int moves_print(struct admin *a, const struct moves *m)
     for (size_t i = 0; i < m->count; i++)
         if (m->all[i].is_static)
             output_line(&a->out, "%.*s is a static topic: move it with remappingStaticTopic", STR_ARG(m->topics[i]));
+    if (!a->out.json) /* unlike the tables of mqadmin's commands, this one fits itself to a terminal */
+        a->out.terminal = terminal_of_stdout();
     output_table(&a->out, "brokers", columns, sizeof columns / sizeof columns[0]);
     for (size_t i = 0; i < m->count; i++)
         if (!m->all[i].is_static && !(m->stuck && m->stuck[i]))
             print_brokers(a, &m->all[i]);
     int rc = output_table_end(&a->out);
+    a->out.terminal = (struct terminal){0};
     fflush(stdout);
     return rc;
 }

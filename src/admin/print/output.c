@@ -75,6 +75,17 @@ static void print_safely(const char *fmt, va_list ap)
     buf_free(&text);
 }
 
+static void print_sentences(const char *fmt, va_list ap, const char *end) __attribute__((format(printf, 1, 0)));
+static void print_sentences(const char *fmt, va_list ap, const char *end)
+{
+    enum { INDENT = 2 };
+    struct buf text = {0};
+    safe_vformat(&text, fmt, ap);
+    buf_add_str(&text, str_from(end));
+    terminal_print_lines(need_text(&text), INDENT);
+    buf_free(&text);
+}
+
 static void add_line(struct output *o, const char *fmt, va_list ap) __attribute__((format(printf, 2, 0)));
 static void add_line(struct output *o, const char *fmt, va_list ap)
 {
@@ -102,7 +113,10 @@ int output_progress(struct output *o, const char *fmt, ...)
 {
     va_list ap;
     va_start(ap, fmt);
-    add_line(o, fmt, ap);
+    if (o->json)
+        add_line(o, fmt, ap);
+    else
+        print_sentences(fmt, ap, "\n");
     va_end(ap);
     fflush(stdout);
     return 0;
@@ -135,6 +149,16 @@ void output_text(struct output *o, const char *fmt, ...)
         return;
     va_start(ap, fmt);
     print_safely(fmt, ap);
+    va_end(ap);
+}
+
+void output_wrapped(struct output *o, const char *fmt, ...)
+{
+    va_list ap;
+    if (o->json)
+        return;
+    va_start(ap, fmt);
+    print_sentences(fmt, ap, "");
     va_end(ap);
 }
 

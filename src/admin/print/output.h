@@ -47,7 +47,7 @@ void output_finish(struct output *o); /* prints the end of the output, and frees
 /* Prints a line of text about a change; with --json, adds it to "messages". Returns 0, so that a command can return the
  * result. */
 int output_line(struct output *o, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
-/* Like output_line, but flushes standard output, for commands that run for a long time. */
+/* Like output_line, but wraps in a terminal and flushes standard output, for commands that run for a long time. */
 int output_progress(struct output *o, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
 /* Like output_line, for the change of a server; with --json, adds its address to "done". */
 int output_done(struct output *o, const char *address, const char *fmt, ...) __attribute__((format(printf, 3, 4)));
@@ -55,6 +55,8 @@ int output_done(struct output *o, const char *address, const char *fmt, ...) __a
 void output_found(struct output *o, struct str json);
 /* Prints text; does nothing with --json. */
 void output_text(struct output *o, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
+/* The same for whole lines, which a terminal gets wrapped at its width. */
+void output_wrapped(struct output *o, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
 /* Prints a text with several lines, whose values are escaped already; does nothing with --json. */
 void output_lines(struct output *o, struct str lines);
 

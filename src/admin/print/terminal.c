@@ -16,6 +16,11 @@
 #define YELLOW "\x1b[33m"
 
 enum { COLUMNS_MAX = 16, GAP = 2, NARROWEST = 12 };
+enum { OPTION_TEXT = 33 }; /* where args_help begins the text of an option */
+enum {
+    LAST_COLUMN_MAX = 40,
+    TEXT_LEAST = 24
+}; /* where the text of a line begins at most, and the room that it needs */
 
 struct terminal terminal_of_stdout(void)
 {
@@ -23,6 +28,82 @@ struct terminal terminal_of_stdout(void)
         return (struct terminal){0};
     bool is_plain = str_from(getenv("NO_COLOR")).len || str_eqz(str_from(getenv("TERM")), "dumb");
     return (struct terminal){(size_t)screen_columns(), !is_plain};
+}
+
+/* ---- long lines ---- */
+
+/* Returns where the last of the line's columns begins, which at least two spaces separate; 0: it has only one. */
+static size_t last_column(struct str line)
+{
+    const bool is_option = str_starts(line, STR_LIT("  -")) || str_starts(line, STR_LIT("      --"));
+    if (is_option && line.len > OPTION_TEXT && line.ptr[OPTION_TEXT - 1] == ' ')
+        return OPTION_TEXT;
+    size_t at = 0;
+    for (size_t i = GAP; i < line.len && i <= LAST_COLUMN_MAX; i++)
+        if (line.ptr[i] != ' ' && line.ptr[i - 1] == ' ' && line.ptr[i - 2] == ' ')
+            at = str_starts(str_skip(line, i), STR_LIT("- ")) ? i + 2 : i;
+    return at;
+}
+
+/* Like wrap_line. A command that does not fit begins on the next line, so that it can be copied in one piece. */
+static struct str take_line(struct str *rest, size_t width)
+{
+    const struct str all = *rest, line = wrap_line(rest, width, LONG_WORDS_STAY);
+    for (size_t i = line.len; rest->len && i > 0; i--) {
+        const struct str behind = str_skip(all, i - 1);
+        if (str_starts(behind, STR_LIT(". ")))
+            break;
+        if (i < line.len && str_starts(behind, STR_LIT(": crocket "))) {
+            *rest = str_skip(all, i + 1);
+            return str_make(all.ptr, i);
+        }
+    }
+    return line;
+}
+
+static void print_wrapped(struct str line, size_t indent, size_t width)
+{
+    const size_t column = last_column(line);
+    indent = column ? column : indent;
+    if (width < indent + TEXT_LEAST) {
+        printf("%.*s\n", STR_ARG(line));
+        return;
+    }
+    struct str rest = str_skip(line, column), piece = take_line(&rest, width - column);
+    printf("%.*s%.*s\n", (int)column, line.ptr, STR_ARG(piece));
+    while (rest.len) {
+        piece = take_line(&rest, width - indent);
+        printf("%*s%.*s\n", (int)indent, "", STR_ARG(piece));
+    }
+}
+
+static bool is_prose(struct str line)
+{
+    return line.len && line.ptr[0] != ' ' && last_column(line) == 0;
+}
+
+void terminal_print_lines(struct str lines, size_t indent)
+{
+    const size_t width = terminal_of_stdout().width;
+    struct buf joined = {0};
+    if (width == 0 && lines.len)
+        fwrite(lines.ptr, 1, lines.len, stdout);
+    for (struct str line; width && lines.len && str_split(&lines, '\n', &line);) {
+        struct str rest = lines, next = STR_NULL;
+        buf_add_str(&joined, line);
+        /* The last words of a line that is too long go on with the next one, instead of standing alone. */
+        if (indent == 0 && text_columns(line) > width && is_prose(line) && str_split(&rest, '\n', &next) &&
+            is_prose(next)) {
+            buf_add_lit(&joined, " ");
+            continue;
+        }
+        if (need_text(&joined).len)
+            print_wrapped(buf_str(&joined), indent, width);
+        else
+            putchar('\n');
+        buf_clear(&joined);
+    }
+    buf_free(&joined);
 }
 
 /* ---- summaries ---- */

@@ -33,6 +33,9 @@ void terminal_print_table(struct terminal *t, const struct column *columns, size
 void terminal_print_title(const struct terminal *t, const char *kind, struct str name);
 /* Prints a line of a summary, below a title. */
 void terminal_print_field(const char *name, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
+/* Prints lines whose values are escaped already. A terminal gets them wrapped at its width, and a pipe as they are. The rest
+ * of a line continues below its last column, or else is indented by `indent`. Without an indent, such lines are paragraphs. */
+void terminal_print_lines(struct str lines, size_t indent);
 const char *terminal_age(int64_t ms, char out[AMOUNT_TEXT]);
 
 #endif

@@ -37,7 +37,7 @@ static void print_json(struct output *out, const char *name, const struct findin
 
 static void print_finding(struct output *out, const struct finding *f)
 {
-    output_text(out, "%-8s %.*s\n         %.*s\n", kind_of(f), STR_ARG(f->text), STR_ARG(f->mend));
+    output_wrapped(out, "%-8s %.*s\n         %.*s\n", kind_of(f), STR_ARG(f->text), STR_ARG(f->mend));
 }
 
 /* The machine's advice covers its findings, except for failures beside a majority that still runs. */
@@ -47,9 +47,9 @@ static void print_machine(struct output *out, const struct finding *machine, con
     for (const struct finding *f = found->items; f < found->items + found->count; f++) {
         if (!str_eq(f->machine, machine->machine) || f->trouble == machine->trouble)
             continue;
-        output_text(out, "         - %.*s\n", STR_ARG(f->text));
+        output_wrapped(out, "         - %.*s\n", STR_ARG(f->text));
         if (trouble_info[f->trouble].kind == FINDING_FAILURE && machine->trouble != TROUBLE_MAJORITY_AWAY)
-            output_text(out, "           %.*s\n", STR_ARG(f->mend));
+            output_wrapped(out, "           %.*s\n", STR_ARG(f->mend));
     }
 }
 
@@ -70,12 +70,12 @@ static size_t print(struct output *out, const struct findings *found)
     if (out->json && found->stopped.len)
         jw_kstr(&out->w, "stopped", found->stopped);
     if (found->count == 0 && found->stopped.len)
-        output_text(out, "Nothing found yet: brokers on %.*s were stopped a moment ago, and have %d s to return.\n",
-                    STR_ARG(found->stopped), GONE_RESTART_MS / 1000);
+        output_wrapped(out, "Nothing found yet: brokers on %.*s were stopped a moment ago, and have %d s to return.\n",
+                       STR_ARG(found->stopped), GONE_RESTART_MS / 1000);
     else if (found->count == 0)
-        output_text(out, "Nothing found: name servers, brokers and groups are healthy.\n");
+        output_wrapped(out, "Nothing found: name servers, brokers and groups are healthy.\n");
     if (found->open_to.len)
-        output_text(out, "Who can connect: %.*s.\n", STR_ARG(found->open_to));
+        output_wrapped(out, "Who can connect: %.*s.\n", STR_ARG(found->open_to));
     return problems;
 }
 

@@ -11,6 +11,7 @@
 
 #include "admin/print/safe_text.h"
 #include "admin/print/screen.h"
+#include "admin/print/terminal.h"
 #include "admin/print/time_text.h"
 #include "base/need.h"
 
@@ -197,11 +198,14 @@ void history_text_events(struct rmq_client *c, const struct rmq_events *events, 
     char time[TIME_TEXT];
     for (size_t i = 0; i < events->count && i < most; i++) {
         const struct rmq_event *e = &events->items[i];
-        printf("%s  %-4s  ", time_text(e->at_ms, time), kinds[event_info[e->id].kind]);
-        history_text_print(rmq_event_text(c, e));
-        printf("\n");
+        struct buf lines = {0};
+        buf_printf(&lines, "%s  %-4s  ", time_text(e->at_ms, time), kinds[event_info[e->id].kind]);
+        safe_text(&lines, rmq_event_text(c, e), "");
+        buf_add_lit(&lines, "\n");
         if (event_info[e->id].mend[0])
-            printf("%27s%s\n", "", event_info[e->id].mend);
+            buf_printf(&lines, "%27s%s\n", "", event_info[e->id].mend);
+        terminal_print_lines(need_text(&lines), 0);
+        buf_free(&lines);
     }
     if (events->count > most)
         printf("... and %zu older ones: --events shows all\n", events->count - most);
