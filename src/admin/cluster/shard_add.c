@@ -227,13 +227,21 @@ static int is_listed(struct shard_change *s, struct err *err)
         for (const struct rmq_copies *g = s->groups; rc == 0 && g < s->groups + s->count; g++) {
             const struct broker_data *b = cluster_info_broker(&info, g->broker_name);
             if (b == NULL || str_is_null(broker_data_master(b)) || b->addr_count < g->in_sync_count)
-                rc = err_set(err, EAGAIN,
-                             "%.*s has not registered with %s, and its log says why. The same command continues",
-                             STR_ARG(g->broker_name), c->namesrv);
+                rc = err_set(err, EAGAIN, "the name server %s does not list %.*s yet", c->namesrv,
+                             STR_ARG(g->broker_name));
         }
     }
     c->namesrv = all;
     return rc;
+}
+
+/* Brokers need some seconds to register, so only the end of the wait is a reason to look into it. */
+static int await_listed(struct shard_change *s, struct err *err)
+{
+    if (shard_await(s, is_listed, err) == 0)
+        return 0;
+    const struct err why = *err;
+    return err_set(err, why.code, "%s. The log of the shard's machines says why; the same command continues", why.text);
 }
 
 static int give_all(struct shard_change *s, struct err *err)
@@ -277,7 +285,7 @@ static int admit(struct shard_addition *n, struct err *err)
         (shard_await(s, shard_catch_up, err) || rmq_set_shard_removed(&s->a->client, known, true, err)))
         return -1;
     /* Commands reach the shard once it is listed, but may have changed the cluster since the first copy. */
-    if (shard_set_state(s, SHARD_ACTIVE, err) || shard_await(s, is_listed, err) || shard_await(s, give_all, err))
+    if (shard_set_state(s, SHARD_ACTIVE, err) || await_listed(s, err) || shard_await(s, give_all, err))
         return -1;
     await_other_shards(n, entered_ms);
     return output_progress(&s->a->out, "shard %.*s is in the cluster, with its users, groups and settings: %.*s",
