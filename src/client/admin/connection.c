@@ -2,6 +2,8 @@
 
 #include "client/admin/group.h"
 #include "client/client_int.h"
+#include "model/client_library.h"
+#include "os/clock.h"
 #include "wire/remoting/headers/headers_admin.h"
 #include "wire/remoting/headers/headers_client.h"
 
@@ -82,6 +84,27 @@ int rmq_consumer_info(struct rmq_client *c, const char *address, struct str grou
                                     json_i64(held, "cachedMsgCount", 0)};
     }
     return 0;
+}
+
+void rmq_ask_languages(struct rmq_client *c, struct str group, struct rmq_connections *all)
+{
+    enum { ASKING_MS = 1000 };
+    const int64_t until_ms = clock_mono_ms() + ASKING_MS;
+    struct rmq_brokers brokers = {0};
+    struct rmq_consumer_info info;
+    for (struct rmq_connection *m = all->items; all->count && m < all->items + all->count; m++) {
+        if (!str_eqz(m->language, "CPP") || m->version != ROCKETMQ_VERSION)
+            continue;
+        if (brokers.count == 0 && (rmq_group_brokers(c, group, &brokers, IGNORED) || brokers.count == 0))
+            return;
+        if (rmq_consumer_info(c, brokers.items->address, group, m->client_id, false, &info, IGNORED))
+            return;
+        const struct str own =
+            json_str(json_get(json_parse(&c->arena, info.json, NULL), "properties"), "PROP_CLIENT_LANGUAGE");
+        m->language = own.len ? own : m->language;
+        if (clock_mono_ms() >= until_ms)
+            return;
+    }
 }
 
 int rmq_deliver(struct rmq_client *c, const struct rmq_found *found, struct str group, struct str client_id,

@@ -53,6 +53,10 @@ struct rmq_consumer_info {
 int rmq_consumer_info(struct rmq_client *c, const char *address, struct str group, struct str client_id,
                       bool with_stacks, struct rmq_consumer_info *out, struct err *err);
 
+/* libcrocket names C++ in its requests, whatever the application's language, as brokers choose formats by that. Asks such
+ * consumers for theirs, for a second at most, or until one does not respond. */
+void rmq_ask_languages(struct rmq_client *c, struct str group, struct rmq_connections *all);
+
 /* Makes one consumer consume a stored message again, through the broker at which it was found. *result is the consumer's ConsumeMessageDirectlyResult. */
 int rmq_deliver(struct rmq_client *c, const struct rmq_found *found, struct str group, struct str client_id,
                 struct str *result, struct err *err);
