@@ -32,6 +32,8 @@ int admin_plain_main(int argc, char **argv)
                 all[n++] = c;
     if (n == 1 && strcmp(all[0]->name, verb) == 0) /* it is only for one kind, and does not name it */
         return argc > 1 && argv[1][0] == '-' && helps ? admin_print_help(all[0]) : admin_run_line(all[0], argc, argv);
+    if (n == 1 && helps && argc == 2) /* there is no kind to choose */
+        return admin_print_help(all[0]);
     for (size_t i = 0; i < n; i++) {
         if (argc > 1 + helps && strcmp(argv[1 + helps], kind_of(all[i])) == 0)
             return helps ? admin_print_help(all[i]) : admin_run_line(all[i], argc - 1, argv + 1);

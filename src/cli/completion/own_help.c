@@ -3,8 +3,11 @@
  */
 #include "cli/completion/completion.h"
 
+#include "admin/admin.h"
 #include "admin/print/screen.h"
 #include "base/need.h"
+
+#include <ctype.h>
 
 const struct arg_option client_options[CLIENT_OPTIONS] = {
     {NULL, "context", "NAME", false, "use the servers of this context; see crocket context"},
@@ -75,6 +78,16 @@ static void add_client_options(struct own_help *h)
     h->option_count += CLIENT_OPTIONS;
 }
 
+/* A plain command that has only one kind lists no commands. Its usage names the kind: "crocket reset group NAME". */
+static void add_only_kind(struct own_help *h, const struct subcommand *s)
+{
+    struct str rest = h->usage, kind = STR_LIT("");
+    for (int i = 0; i < 3; i++)
+        kind = word(&rest);
+    if (kind.len && islower((unsigned char)kind.ptr[0]))
+        h->commands[h->command_count++] = (struct own_command){arena_strz(&h->arena, kind), s->about};
+}
+
 static size_t count_lines(struct str text)
 {
     size_t n = 1;
@@ -101,6 +114,8 @@ bool own_help_read(struct own_help *h, const struct subcommand *s, const char *c
     h->commands = need(arena_calloc(&h->arena, n * sizeof *h->commands));
     while (rc == 0 && str_split(&rest, '\n', &line))
         read_line(h, line, &commands);
+    if (s->run == admin_plain_main && command == NULL && h->command_count == 0)
+        add_only_kind(h, s);
     if (s->is_client)
         add_client_options(h);
     buf_free(&text);

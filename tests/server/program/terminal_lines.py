@@ -19,6 +19,11 @@ for command in "--help", "doctor --help", "server --help", "admin --help", "admi
 assert re.search(r"^  -n, --namesrvAddr ADDRS +name servers.*\n {33}\S", fits("doctor --help"), re.M)
 assert re.match(r"PROBLEM  .*\n( {9}\S.*\n)+\Z", fits("doctor", 60))
 
+# A command for only one kind explains itself at once, and still completes that kind.
+for verb in "resend", "reset":
+    assert "--dry-run" in output(f"{verb} --help") == output(f"{verb} group --help")
+    assert output(f"completion words crocket {verb} gr").startswith("group")
+
 servers.start("server", "server --data data", brokerName="broker-a", mappedFileSizeCommitLog=1 << 22)
 crocket(f"create topic {LONG} --retention 30d")
 crocket(f"send {LONG} -m x")
