@@ -50,6 +50,8 @@ static int create(struct admin *a, struct err *err)
     p.plan.shards = admin_text(a, "shards");
     if (p.plan.holders == 0)
         return plain_change(&p, &wanted, REACH_LACKING, err) ? -1 : plain_result(&p, "created");
+    if (plan_check_shards(&p.plan, err))
+        return -1;
     if (args_has(&a->args, "ordered") && plan_finish_pinning(&p.plan, &has_pinned, err))
         return -1;
     plain_print_warnings(&p.plan);

@@ -53,6 +53,10 @@ for machine in 4, 7:
 
 # The brokers of two forward to those of three.
 crocket("create topic accounts --queues 1 --ordered --shards two")
+exits(0, "exists already", "create topic accounts --shards two", START_S)
+exits(1, "exists, and is not on shard (first|three)", "create topic accounts --shards all")
+exits(1, "exists, and is not on shard first", "create topic accounts --shards first,two")
+exits(1, "exists, and is (not on shard first|on shard two)", "create topic accounts --shards first")
 on(1, "admin scale accounts --brokers three-broker-a -w 0")
 exits(0, "SEND_OK", "send accounts --order alice -m forwarded", START_S)
 assert any(row["stored"] for row in printed("admin scale accounts")["brokers"] if row["broker"] == "three-broker-a")

@@ -130,6 +130,43 @@ int topic_plan_choose_shards(struct plan *p, struct err *err)
     return str_eqz(p->shards, "all") ? 0 : keep_named(p, p->shards, err);
 }
 
+static bool has_master(const struct plan *p, struct str shard)
+{
+    PLAN_EACH(m, p)
+        if (str_eq(shard_of(p, m)->name, shard))
+            return true;
+    return false;
+}
+
+static bool has_topic(const struct plan *p, struct str shard)
+{
+    PLAN_EACH(m, p)
+        if (m->has && str_eq(shard_of(p, m)->name, shard))
+            return true;
+    return false;
+}
+
+int plan_check_shards(struct plan *p, struct err *err)
+{
+    const bool is_all = str_eqz(p->shards, "all");
+    if (p->shards.len == 0)
+        return 0;
+    if (read_shards(p->planner, err))
+        return -1;
+    for (struct str rest = p->shards, name; !is_all && str_item(&rest, ',', &name);)
+        if (!has_master(p, name))
+            return err_set(err, ENOENT, "the cluster has no shard %.*s; crocket admin shardList lists the shards",
+                           STR_ARG(name));
+    PLAN_EACH(m, p) {
+        const struct shard_entry *shard = shard_of(p, m);
+        const bool has = has_topic(p, shard->name);
+        if (is_all ? !has && shard->state == SHARD_ACTIVE : has != str_has_item(p->shards, ',', shard->name))
+            return err_set(err, EEXIST, "topic %s exists, and is %son shard %.*s. To move it: crocket admin scale %s",
+                           p->name, has ? "" : "not ", STR_ARG(shard->name), p->name);
+    }
+    return 0;
+}
+
 size_t plan_topic_masters(struct plan *p)
 {
     struct map used = {0};
