@@ -97,6 +97,9 @@ const groups = [
   { name: "analytics", topics: ["orders", "payments"], lag: 0, out: 386, acked: 386, clients: 1, dead: 0 },
 ];
 
+/** For the five largest lags of the overview, which says "Healthy". A blocked queue or a growing lag would be a finding. */
+const wellGroups = groups.map((one) => ({ ...one, blockedQueues: 0, growing: false, lag: Math.min(one.lag, Math.round(one.lag / 40) + 12) }));
+
 const bodies = [3, 2, 1].map((n) => `{"order":${1030 + n},"payment":9007199254740${990 + n},"total":24.90,"currency":"EUR"}`);
 const messages = bodies.map((text, i) => ({
   id: `7F0000016${i}EE4C105FFF68616C6${8 - i}E97A`, offsetId: `0A0000010${i}`, topic: "payments", broker: "broker-a", queue: 5 - i, offset: 1201 - i, stored: now - i * 7000, born: now,
@@ -122,7 +125,7 @@ const answers = {
   topics: () => listed([]),
   topic: () => ({ name: "orders", in: 612, bytes: 412e9, bytesLastHour: 590e6, retention: 30 * 24 * HOUR, attributes: {}, queues: [], routes: [], groups: ["billing", "mail", "search"] }),
   flow: () => ({ producers: [{ address: "10.0.0.9:1", group: "shop", client: "10.0.0.9@1" }, { address: "10.0.0.8:1", group: "shop", client: "10.0.0.8@1" }], in: 612, groups: ["billing", "mail", "warehouse"].map((name) => groups.find((one) => one.name === name)) }),
-  groups: (given) => listed(groups.slice(0, Number(given.get("size") ?? 25))),
+  groups: (given) => listed(given.get("size") === "5" ? wellGroups.slice(0, 5) : groups),
   group: () => ({ ...groups[4], clients: [{ id: "10.0.0.7@billing", address: "10.0.0.7:40112", language: "JAVA", version: "V5_3_3" }], subscriptions: [{ topic: "orders", expression: "*", type: "TAG" }], queues: [] }),
   "group/holders": () => ({ clients: [] }),
   messages: (given) => ({ items: [...messages, binary].slice(0, Number(given.get("size") ?? 50)) }),
