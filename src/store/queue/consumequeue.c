@@ -277,7 +277,7 @@ void cq_set_each_ever(struct cq_set *set, void (*fn)(void *arg, struct cq *q), v
 
 static void note_entries(void *any, struct cq *q)
 {
-    *(bool *)any |= cq_max(q) > 0;
+    *(bool *)any |= cq_next(q) > 0; /* entries that consumers cannot read yet count too */
 }
 
 bool cq_set_ever_had_entries(const struct cq_set *set)

@@ -1,4 +1,6 @@
 /* Lost queues and a lost index: rebuilt while the store is in use. */
+#include "store/replica.h"
+
 #include "unit/store/store_fixture.h"
 
 #include <sys/wait.h>
@@ -159,6 +161,20 @@ static void old_messages_are_read_meanwhile(void **state)
     fixture_open(&f, false);
     assert_false(store_rebuilding(f.s));
     expect_all(MESSAGES + 10);
+}
+
+/* A replica has messages, which its master may have acknowledged, before it hears that consumers may read them. */
+static void queues_of_unconfirmed_messages_are_noticed(void **state)
+{
+    fixture_open(&f, true);
+    store_confirm(f.s, 0);
+    put_all(0, 10);
+    assert_int_equal(cq_max(store_queue(f.s, str_from(topics[0]), 0, false)), 0);
+    fixture_close(&f);
+    lose("consumequeue");
+    fixture_open(&f, false);
+    rebuild_all();
+    expect_all(10);
 }
 
 /* Far enough only. */
@@ -339,6 +355,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(old_messages_are_read_meanwhile, setup, teardown),
+        cmocka_unit_test_setup_teardown(queues_of_unconfirmed_messages_are_noticed, setup, teardown),
         cmocka_unit_test_setup_teardown(a_short_log_is_rebuilt_at_once, setup, teardown),
         cmocka_unit_test_setup_teardown(its_threads_start_at_the_end, setup, teardown),
         cmocka_unit_test_setup_teardown(a_stop_is_gone_on_from, setup, teardown),
