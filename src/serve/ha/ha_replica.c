@@ -11,6 +11,7 @@
  *   the end of this log differs            the end was never acknowledged: remove it, and open the broker again
  *   the master's log begins behind the     start this log at the same offset, without what it had, and open the
  *   end of this one                        broker again
+ *   no file of this log can begin there    the sizes of the files differ: keep this log, and tell operators
  */
 #include "serve/ha/ha_replica.h"
 
@@ -202,6 +203,11 @@ static bool begin_piece(struct ha_replica *r, struct stream *s, const struct ha_
     }
     s->confirmed = c->confirmed;
     if (c->offset > next && next == s->at) {
+        if (c->offset % r->conf->mappedFileSizeCommitLog)
+            return err_set(err, EPROTO,
+                           "the master's log begins at offset %" PRId64 ", where no file of this replica can begin: "
+                           "give this replica the master's mappedFileSizeCommitLog and an empty data directory",
+                           c->offset) == 0;
         begin_at(r, c->offset);
         return err_set(err, ECANCELED, "the store is opened again") == 0;
     }

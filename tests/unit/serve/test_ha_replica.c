@@ -425,6 +425,37 @@ static void stores_records_that_are_split_among_pieces(void **state)
     close(listener);
 }
 
+static _Atomic int64_t begun;
+
+static void note_begin(void *arg, int64_t offset)
+{
+    atomic_store(&begun, offset);
+}
+
+/* A master with smaller files has deleted its first one. */
+static void begins_again_only_where_one_of_its_files_can_begin(void **state)
+{
+    const struct ha_replica_events events = {
+        .begin_at = note_begin, .cut_at = cut_at, .may_follow = may_follow, .lost = lost};
+    const struct ha_epoch epochs[] = {{1, 0}};
+    const int64_t file = bare.store_conf.mappedFileSizeCommitLog;
+    const int64_t offered[] = {file / 2, file}, taken[] = {0, file};
+    struct err err;
+    char address[32];
+    int listener = listen_here(address);
+    assert_int_equal(ha_replica_start(&r, bare.b, peers, &events, &err), 0);
+    ha_replica_master(r, str_from(address), STR_LIT(""));
+    for (int i = 0; i < 2; i++) {
+        int fd = greet(listener, 2 * file, epochs, 1);
+        assert_int_equal(next_report(fd), 0);
+        send_beat(fd, offered[i]);
+        until_it_hangs_up(fd);
+        assert_int_equal(atomic_load(&begun), taken[i]);
+    }
+    end_replica();
+    close(listener);
+}
+
 static int start_with_patient_sync_flush(void **state)
 {
     peers = peers_new(1000);
@@ -525,6 +556,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(does_not_count_on_a_disk_that_hangs, start_with_sync_flush, stop),
         cmocka_unit_test_setup_teardown(takes_over_from_a_master_that_does_not_answer, start, stop),
         cmocka_unit_test_setup_teardown(stores_records_that_are_split_among_pieces, start_with_short_times, stop),
+        cmocka_unit_test_setup_teardown(begins_again_only_where_one_of_its_files_can_begin, start, stop),
         cmocka_unit_test_setup_teardown(stores_all_that_has_arrived_before_it_waits_for_its_disk,
                                         start_with_patient_sync_flush, stop_with_working_disk),
         cmocka_unit_test_setup_teardown(reports_while_heartbeats_come_without_a_pause, start_with_short_times, stop),
