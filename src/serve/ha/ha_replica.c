@@ -7,6 +7,7 @@
  *
  * Failures:
  *   the connection breaks                  connect again after 20 ms to 1 s
+ *   the queues are being rebuilt           connect when they are complete
  *   a message has an unknown topic         copy the topics, then append the message
  *   the end of this log differs            the end was never acknowledged: remove it, and open the broker again
  *   the master's log begins behind the     start this log at the same offset, without what it had, and open the
@@ -526,6 +527,10 @@ static int64_t copy_log(void *arg)
 {
     struct ha_replica *r = arg;
     char address[128];
+    /* Only the end of a rebuild shows where this log ends, and the master would acknowledge sends up to a false end. The
+     * master does not count as lost meanwhile, or the controller might elect this broker in its place. */
+    if (store_rebuilding(r->store))
+        return LOOK_MS;
     pthread_mutex_lock(&r->lock);
     atomic_store(&r->moved, false);
     snprintf(address, sizeof address, "%s", r->conf->haMasterAddress ? r->conf->haMasterAddress : r->ha_address);

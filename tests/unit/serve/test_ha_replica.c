@@ -545,6 +545,58 @@ static void reports_while_heartbeats_come_without_a_pause(void **state)
     close(listener);
 }
 
+/* ---- while the queues are rebuilt ---- */
+
+static int start_with_slow_rebuild(void **state)
+{
+    peers = peers_new(1000);
+    bare_start((const char *const[]){"enableControllerMode", "true", "rebuildInBackgroundFrom", "1",
+                                     "rebuildMaxBytesPerSecond", "1", NULL});
+    return 0;
+}
+
+static atomic_int losses;
+
+static void count_loss(void *arg)
+{
+    atomic_fetch_add(&losses, 1);
+}
+
+/* Until then the store takes the end of its last file for the end of its log. */
+static void reports_its_end_only_when_its_queues_are_rebuilt(void **state)
+{
+    const struct ha_replica_events events = {
+        .begin_at = begin_at, .cut_at = cut_at, .may_follow = may_follow, .lost = count_loss};
+    const struct ha_epoch epochs[] = {{1, 0}};
+    char body[4000] = "", path[300], address[32];
+    struct err err;
+    memset(body, 'm', sizeof body - 1);
+    assert_int_equal(epochs_add(broker_epochs(bare.b), (struct epoch){1, 0}, &err), 0);
+    for (int i = 0; i < 50; i++)
+        bare_put(bare_topic("T"), body, "");
+    int64_t end = store_log_end(bare.b->store);
+    store_confirm(bare.b->store, end);
+    bare_close();
+    snprintf(path, sizeof path, "%s/consumequeue", bare.dir.path);
+    assert_int_equal(fs_remove_tree(fs_real(), path), 0);
+    bare.store_conf.brokerRole = ROLE_SLAVE;
+    bare_open();
+    assert_true(store_rebuilding(bare.b->store));
+
+    int listener = listen_here(address);
+    assert_int_equal(ha_replica_start(&r, bare.b, peers, &events, &err), 0);
+    ha_replica_master(r, str_from(address), STR_LIT(""));
+    assert_int_equal(poll(&(struct pollfd){.fd = listener, .events = POLLIN}, 1, 500), 0);
+    assert_int_equal(atomic_load(&losses), 0);
+
+    assert_int_equal(store_update_conf(bare.b->store, STR_LIT("rebuildMaxBytesPerSecond"), STR_LIT("0"), &err), 0);
+    int fd = greet(listener, end, epochs, 1);
+    assert_int_equal(next_report(fd), end);
+    end_replica();
+    close(fd);
+    close(listener);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -560,6 +612,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(stores_all_that_has_arrived_before_it_waits_for_its_disk,
                                         start_with_patient_sync_flush, stop_with_working_disk),
         cmocka_unit_test_setup_teardown(reports_while_heartbeats_come_without_a_pause, start_with_short_times, stop),
+        cmocka_unit_test_setup_teardown(reports_its_end_only_when_its_queues_are_rebuilt, start_with_slow_rebuild,
+                                        stop),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
