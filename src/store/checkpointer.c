@@ -149,6 +149,7 @@ void checkpointer_step(struct store *s, bool force)
         time = 0;
     if (sync_compaction(s, log_end, &written_to, &time))
         return;
+    assert(r == PERSIST_OK && written_to <= log_end); /* a recovery trusts all entries below this mark */
     if (write_checkpoint(s, clog_flushed(s->log), written_to, time))
         atomic_store(&s->checkpointer.done, asked);
     s->checkpointer.last_sync_ms = clock_mono_ms();

@@ -88,6 +88,7 @@ static bool is_dispensable(struct store *s, const char *path)
 /* keep: bits of enum keep_flag. Returns 0, or why the file stays as a negative errno value. */
 static int remove_first(struct store *s, enum retention_cause cause, unsigned keep)
 {
+    assert(cause != RETENTION_EARLY || keep & KEEP_EARLY); /* its unread messages are copied first */
     const struct store_keeper *k = s->cleaner.keeper;
     char path[FS_PATH_SIZE];
     int64_t from = clog_min(s->log), end = first_end(s);
@@ -97,6 +98,8 @@ static int remove_first(struct store *s, enum retention_cause cause, unsigned ke
     if (k && !clean_disk_begin_copy(s))
         return -EAGAIN;
     int unkept = k ? k->keep(k->arg, from, end, keep) : 0;
+    assert(clog_min(s->log) == from); /* the file that goes is the one that was judged and copied */
+    assert(clog_flushed(s->log) >= end);
     int r = unkept ? 0 : clog_remove_first(s->log);
     clean_disk_end_copy(s);
     if (unkept)

@@ -1,6 +1,7 @@
 /* Appends the records of deletions, and applies them while the store runs. */
 #include "store/deletion_int.h"
 
+#include <assert.h>
 #include <errno.h>
 
 #include "base/log.h"
@@ -49,6 +50,7 @@ static void empty_lite_topic(void *arg, struct cq *q)
 /* Call with `changing` held. emptied: the topic's own queues were emptied when the record was appended. */
 static void apply(struct store *s, const struct store_deletion *d, bool logged, bool emptied)
 {
+    assert(mutex_is_locked(&s->deletions->changing)); /* deletions are applied in the order of the log */
     struct emptying e = {s, d};
     if (!deletions_note(s->deletions, d, logged, true)) {
         store_die(s, "no memory for the table of deletions", ENOMEM); /* the next start applies the record */
@@ -231,12 +233,14 @@ static bool is_wanted(void *arg)
 static void empty_held(void *arg, struct cq *q)
 {
     cq_delete_held(q);
+    assert(cq_end(q) == 0); /* replicas give the next message this offset too */
 }
 
 /* Runs under the append lock, so that the next message of these topics gets queue offset 0. */
 static void empty_queues(void *arg)
 {
     const struct record *r = arg;
+    assert(mutex_is_locked(&r->s->append.lock));
     if (r->past || (r->kind != DELETION_TOPIC && r->kind != DELETION_LITE_PARENT))
         return;
     for (size_t i = 0; i < r->n; i++)
@@ -249,6 +253,7 @@ static int append_record(struct record *r, struct err *err)
     struct store *s = r->s;
     struct buf body = {0};
     struct put_result put;
+    assert(mutex_is_locked(&s->deletions->changing));
     deletion_body(&body, r->kind, r->past, r->names, r->n);
     struct store_msg m = {
         .m = {.topic = STR_LIT(STORE_DELETIONS_TOPIC),

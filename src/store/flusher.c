@@ -216,6 +216,7 @@ void flusher_step(struct store *s)
             store_die(s, "syncing the commit log failed", -r);
         return;
     }
+    assert(!s->running || clog_flushed(s->log) >= target); /* the sync mark must not overstate */
     pthread_mutex_lock(&s->ckpt_lock);
     s->flushed_time = time;
     pthread_mutex_unlock(&s->ckpt_lock);

@@ -58,6 +58,7 @@ enum store_copy_status store_copy(struct store *s, int64_t offset, uint32_t max,
     if (seg == NULL)
         return closed ? COPY_COLD : COPY_GONE;
     int64_t len = (end < seg->base + seg->size ? end : seg->base + seg->size) - offset;
+    assert(offset >= seg->base && len > 0);
     *out = (struct store_range){
         .segment = seg,
         .fd = seg->fd,
@@ -249,6 +250,8 @@ static int append(struct replica_append *t, size_t to, bool roll, struct err *er
     struct store *s = t->s;
     const struct checked_run *run = t->run;
     int64_t at = clog_max(s->log);
+    assert(at == pos(t, t->used)); /* each record gets the offset that it has in the master's log */
+    assert(to >= t->used && to <= t->len);
     disk_timer_begin(&s->disk.append, clock_mono_ms());
     int r = roll ? clog_ensure_next(s->log) : 0;
     if (r == 0)
@@ -256,6 +259,9 @@ static int append(struct replica_append *t, size_t to, bool roll, struct err *er
     disk_timer_end(&s->disk.append, clock_mono_ms());
     if (r)
         return err_sys(err, -r, "cannot append to the commit log in %s", clog_dirs_text(s->log));
+    assert(roll ? clog_max(s->log) > pos(t, to) : clog_max(s->log) == pos(t, to));
+    /* The entries of a refused record must have left the run. */
+    assert(run->n_entries == 0 || run->entries[run->n_entries - 1].e.physical_offset < pos(t, to));
     indexer_feed(s, &(struct index_appended){at, clog_max(s->log), run->records, run->keys.items, run->keys.count});
     for (size_t i = 0; i < run->n_entries; i++)
         if (enter(t, run->entries[i].q, &run->entries[i].e, err)) {
@@ -352,6 +358,7 @@ ssize_t store_take(struct store *s, int64_t offset, const uint8_t *data, size_t 
         skip(&t);
         r = t.used < len ? take_file(&t, err) : 0;
     }
+    assert(t.used == 0 || pos(&t, t.used) <= clog_max(s->log)); /* the caller drops the bytes that count as used */
     atomic_store(&s->deletions->taking, 0);
     pthread_mutex_unlock(&s->append.lock);
     if (s->sync_flush)

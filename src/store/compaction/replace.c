@@ -165,6 +165,7 @@ static int write_manifest(struct compaction_queue *q, size_t n, int64_t up_to)
 int compaction_replace(struct compaction_queue *q, size_t n, struct cfile_list *by)
 {
     assert(mutex_is_locked(&q->c->disk_lock));
+    assert(n <= q->files.n);
     size_t made = by->n;
     int64_t up_to = n ? q->files.at[n - 1]->base : 0;
     pthread_mutex_lock(&q->lock);

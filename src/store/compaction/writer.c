@@ -1,4 +1,5 @@
 /* Appends records and their entries to the files of a compaction queue, and begins new files. */
+#include <assert.h>
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
@@ -36,6 +37,7 @@ int cwriter_flush(struct cwriter *w)
     struct cfile *f = last_of(w);
     if (w->n == 0)
         return 0;
+    assert(!f->closed); /* a closed file is not synced again */
     const struct fs *fs = w->q->c->fs;
     uint32_t there = atomic_load_explicit(&f->entries, memory_order_relaxed);
     int r = buf_ok(&w->records) && buf_ok(&w->entries) ? 0 : -ENOMEM;
@@ -138,6 +140,7 @@ static int next_file(struct cwriter *w)
     if (r)
         return r;
     const struct cfile *last = last_of(w);
+    assert(last == NULL || last->closed); /* a start looks for unsynced records only in the last file */
     int64_t base = last ? last->base + q->c->log_size : 0;
     struct cfile *f = cfile_new(q->c, base);
     if (f == NULL)

@@ -472,6 +472,7 @@ int clog_remove_first(struct commitlog *log)
         log->open -= seg->map != NULL;
         atomic_store_explicit(&log->count, log->count - 1, memory_order_relaxed);
         memmove(log->segs, log->segs + 1, log->count * sizeof *log->segs);
+        assert(seg != clog_tail(log) && log->segs[0]->base == seg->base + seg->size); /* exactly one file goes */
         atomic_store_explicit(&log->min, log->segs[0]->base, memory_order_release);
     }
     pthread_mutex_unlock(&log->table_lock);

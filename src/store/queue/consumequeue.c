@@ -1,9 +1,11 @@
 /* The set of queues: finding, creating, listing and deleting them; read-only queries on a queue. */
 #include "store/queue/consumequeue.h"
 
+#include "os/thread.h"
 #include "store/queue/consumequeue_int.h"
 #include "store/queue/floor.h"
 
+#include <assert.h>
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
@@ -305,6 +307,7 @@ int64_t cq_set_dispatched(const struct cq_set *set)
  * dispatched again. Background work removes the files. The caller holds set->io and the append lock. */
 void cq_delete_held(struct cq *q)
 {
+    assert(mutex_is_locked(&q->set->io)); /* or old entries could be written to the new queue's files */
     /* Each deletion of a parent comes to its earlier lite topics again, and must not put off their freeing. */
     if (q->is_lite && is_deleted(q) && cq_end(q) == 0 && atomic_load(&q->older_min) == INT64_MAX)
         return;

@@ -3,6 +3,7 @@
 
 #include "base/log.h"
 
+#include <assert.h>
 #include <errno.h>
 #include <string.h>
 
@@ -63,6 +64,7 @@ static void raise_min(struct cq *q, int64_t log_min)
         if (first < 0)
             return;
     }
+    assert(first >= min); /* an expired entry does not come back */
     q->min_physical = physical;
     atomic_store_explicit(&q->min, first, memory_order_release);
     cq_batch_min(q);

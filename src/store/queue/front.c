@@ -5,10 +5,12 @@
  */
 #include "store/queue/front.h"
 
+#include <assert.h>
 #include <errno.h>
 #include <inttypes.h>
 
 #include "base/minmax.h"
+#include "os/thread.h"
 #include "store/queue/consumequeue_int.h"
 
 enum { PIECE = 1024 }; /* entries */
@@ -249,6 +251,7 @@ static int prepend_batch(struct cq *q, const struct cq_front *f, const char *asi
 
 int cq_prepend(struct cq *q, const struct cq_front *f, const char *aside)
 {
+    assert(mutex_is_locked(&q->set->io)); /* neither expiry nor a deletion may move the queue's bounds meanwhile */
     bool unused = cq_next(q) == 0;
     if (!unused && cq_log_min(q) != f->to)
         return -ESTALE;

@@ -3,6 +3,7 @@
 #include "base/array.h"
 #include "store/queue/consumequeue_int.h"
 
+#include <assert.h>
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
@@ -104,8 +105,10 @@ static void drop_idle_tail(struct cq *q, int64_t next)
     struct cq_set *set = q->set;
     if (set->append_lock)
         set->append_lock(set->append_arg);
-    if (atomic_load_explicit(&q->next, memory_order_relaxed) == next)
+    if (atomic_load_explicit(&q->next, memory_order_relaxed) == next) {
+        assert(atomic_load(&q->persisted) >= next); /* entries leave memory only when the files have them */
         cq_tail_drop(q, TAIL_DROP_ALL);
+    }
     if (set->append_unlock)
         set->append_unlock(set->append_arg);
 }

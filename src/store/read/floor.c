@@ -7,6 +7,8 @@
 #include "store/read/query.h"
 #include "store/read/read_int.h"
 
+#include <assert.h>
+
 void store_get(struct store *s, struct cq *q, int64_t offset, uint32_t max_count, uint32_t max_bytes,
                store_filter_fn filter, void *filter_arg, bool may_block, struct get_result *out)
 {
@@ -81,6 +83,7 @@ static int64_t end_of_hole(const struct floor_search *c, int64_t offset)
  * now. */
 static bool narrow(struct floor_search *c, int64_t offset)
 {
+    assert(offset >= c->low && offset < c->high);
     struct store_entry e;
     bool hidden;
     int64_t at = offset;
@@ -121,6 +124,7 @@ static bool search(struct floor_search *c, int64_t from, bool far)
         if (!narrow(c, c->low + (step < half ? step : half)))
             return false;
     }
+    assert(c->floor <= c->low); /* a floor hides no message that the search has not passed */
     return true;
 }
 

@@ -227,6 +227,7 @@ static enum cq_check locate(const struct get_reader *r, int64_t *position, int64
 
 void store_name_gap(struct get_result *out, int64_t offset, enum read_verdict why, int64_t to, int64_t log_offset)
 {
+    assert(why == READ_EXPIRED || why == READ_DAMAGED); /* no other verdict lets a consumer pass a message */
     if (out->next_offset != offset || to <= offset)
         return;
     out->status = why == READ_EXPIRED ? GET_MESSAGE_WAS_REMOVING : GET_OFFSET_FOUND_NULL;
@@ -408,6 +409,8 @@ static void read_queue(struct get_reader *r, store_filter_fn filter, void *arg)
     /* The comparison may have shown that the messages of lost entries have expired. */
     if (__builtin_expect(r->out->status == GET_COLD, 0))
         store_name_gap(r->out, r->offset, READ_EXPIRED, cq_log_min(r->q), -1);
+    assert(r->out->next_offset >= r->offset); /* or the consumer would get messages again */
+    assert(r->out->status != GET_FOUND || r->out->n_ranges > 0);
     if (r->seg)
         seg_release(r->seg);
 }

@@ -308,6 +308,8 @@ static int cut_log(struct recovery *r, int64_t end, struct err *err)
             return err_sys(err, -e, "cannot sync the commit log in %s", clog_dirs_text(s->log));
     }
     queues_truncate_front(s, clog_min(s->log));
+    assert(clog_max(s->log) == end);
+    assert(!s->hide_unflushed || clog_flushed(s->log) >= end); /* all that is recovered becomes visible now */
     store_each_queue(s, publish_all, r);
     pthread_mutex_lock(&s->append.lock); /* after a rebuild other threads run */
     s->append.last_time = r->last_time > s->ckpt.log_time ? r->last_time : s->ckpt.log_time;
