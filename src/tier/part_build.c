@@ -12,6 +12,7 @@
 #include "message/multi_dispatch.h"
 #include "store/index/index.h"
 
+#include <assert.h>
 #include <stdlib.h>
 
 enum { NAME_MAX_SIZE = 255 + 4 };
@@ -238,10 +239,12 @@ static bool place_records(struct part_build *b)
             continue;
         uint32_t to = q->first_placed + q->placed;
         uint32_t at = q->placed ? b->placed[to - 1].at + b->placed[to - 1].size : q->row.at;
+        assert(q->placed < q->row.records); /* or it would take the place of another queue's record */
         b->placed[to] = (struct placed){at, r->from, r->size};
         q->placed++;
         places[n++] = (uint64_t)r->log << 32 | at;
     }
+    assert(n == b->n_placed); /* the part has every record that its footer promises */
     bool ok = write_list(&b->lists, places, n, &b->footer.place_fences);
     free(places);
     free(b->records);

@@ -8,6 +8,7 @@
 #include "store/queue/consumequeue.h"
 #include "tier/retained_int.h"
 
+#include <assert.h>
 #include <stdlib.h>
 
 static const struct read_mark ALL_OWED = {0, 0}, NONE_OWED = {0, INT64_MAX};
@@ -46,6 +47,7 @@ static void add_claim(void *marking, const struct cq *q, int64_t offset, bool ho
         mark->read_below = mark->owed_from = min_i64(mark->owed_from, offset);
     else if (mark->owed_from == INT64_MAX)
         mark->read_below = max_i64(mark->read_below, offset);
+    assert(mark->read_below <= mark->owed_from); /* what a group is owed never counts as read */
 }
 
 enum read_offsets read_marks_find(struct store *s, const struct tier_host *host, struct map *out)

@@ -4,6 +4,7 @@
 #include "base/log.h"
 #include "os/clock.h"
 
+#include <assert.h>
 #include <errno.h>
 #include <stdlib.h>
 
@@ -46,12 +47,14 @@ int64_t retained_oldest_copies(struct retained *r, unsigned flags)
 
 bool retained_evict(struct retained *r, unsigned flags)
 {
+    assert(mutex_is_locked(&r->changing)); /* the read marks must not change between judging and deleting */
     struct err err;
     (void)retained_new_marks(r);
     tier_refresh(r->t); /* a hidden row may be owed again */
     struct part *p = oldest_part(r, flags);
     if (p == NULL)
         return false;
+    assert(p->to <= store_log_begin(r->t->store));
     bool *is_gone = calloc(p->footer.n_queues, sizeof *is_gone);
     for (uint32_t i = 0; is_gone && i < p->footer.n_queues; i++)
         is_gone[i] = goes(r, p, &p->footer.queues[i], flags);

@@ -18,6 +18,7 @@
 #include "tier/header_check.h"
 #include "tier/part_build.h"
 
+#include <assert.h>
 #include <errno.h>
 #include <inttypes.h>
 #include <stdlib.h>
@@ -364,6 +365,7 @@ static int check_copies(struct file_saving *v, struct err *err)
 /* Brokers that have each copied half a file would wait for each other's space. */
 static void remove_parts_from(struct tier *t, int64_t log_offset)
 {
+    assert(log_offset >= store_log_begin(t->store)); /* the log still has the messages of these parts */
     struct err ignored;
     for (struct part *p; (p = catalogue_next_log(t->catalogue, log_offset)) != NULL; part_release(p)) {
         catalogue_drop(t->catalogue, str_from(p->name));
@@ -373,6 +375,9 @@ static void remove_parts_from(struct tier *t, int64_t log_offset)
 
 int retained_save(struct retained *r, int64_t from, int64_t to, unsigned keep, struct err *err)
 {
+    assert(mutex_is_locked(&r->changing));
+    /* Only the oldest file is saved, and only when it is complete. */
+    assert(from == store_log_begin(r->t->store) && to <= store_log_end(r->t->store));
     struct file_saving v = {.r = r, .store = r->t->store, .file = from, .end = to, .keep = keep, .searched = from};
     int64_t last_deletion = store_last_deletion(v.store);
     if (find_unread(&v, err))

@@ -18,6 +18,7 @@
 #include "tier/header_check.h"
 #include "tier/part_build.h"
 
+#include <assert.h>
 #include <errno.h>
 #include <inttypes.h>
 #include <stdlib.h>
@@ -149,6 +150,7 @@ static int save_range(struct tier *t, int64_t from, int64_t end, int32_t generat
                    : err_set(err, ENOMEM, "out of memory for a part of the log");
     if (!mapping_intact(mark)) /* what looked like damage, or like the end, was not read at all */
         result = err_set(err, EIO, "the disk cannot read the commit log behind offset %" PRId64, from);
+    assert(to >= from && to <= end); /* a later master may discard what lies behind `end` */
     if (result == 0 && to > from)
         result = part_build_end(b, to) ? tier_put_part(t, b, from, to, generation, err)
                                        : err_set(err, ENOMEM, "out of memory for a part of the log");
@@ -200,6 +202,7 @@ static int64_t merge(struct tier *t, const struct next *n)
         if (!takes)
             break;
     }
+    assert(from <= n->from && from >= n->file); /* no gap to the saved log, and one file for a part */
     return from;
 }
 
