@@ -5,6 +5,7 @@
 #include "broker/counts/own_troubles.h"
 #include "os/host.h"
 #include "store/deletion.h"
+#include <assert.h>
 #include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
@@ -132,6 +133,7 @@ static bool confirm(struct discards *j)
         j->progress_ms = clock_mono_ms();
     }
     pthread_mutex_lock(&j->lock);
+    assert(confirmed <= j->saved); /* cursors pass only what a restart finds in the journal */
     j->confirmed = confirmed;
     bool all = confirmed == j->set.changes;
     pthread_mutex_unlock(&j->lock);

@@ -3,6 +3,7 @@
 #include "broker/access/master_lease.h"
 #include "broker/loop/own_record.h"
 #include "broker/loop/record_safety.h"
+#include <assert.h>
 #include <stdlib.h>
 
 enum { RECORD_BYTES = 64 << 10 };
@@ -140,6 +141,7 @@ static void end_wait(struct broker_loop *bl, struct loop_put *put, bool safe)
 static void appended(struct broker_loop *bl, struct loop_put *put, const struct put_result *result)
 {
     struct round_records *r = LIST_ENTRY(put, struct round_records, put);
+    assert(r->in_batch > 0); /* the requests end once, after the last record */
     if (result->status == PUT_OK)
         r->end = result->end_offset;
     else

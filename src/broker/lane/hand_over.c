@@ -11,6 +11,8 @@
 #include "broker/saved/confirmed.h"
 #include "store/deletion.h"
 
+#include <assert.h>
+
 enum { BATCH_MAX = 1024, BATCH_BYTES = 4 << 20 };
 
 struct lane_rest {
@@ -45,6 +47,7 @@ static struct str origin_of(const struct lane_rest *h, const struct msg *m)
 /* origin: the topic that a retry of pulls names; may be empty. */
 static bool add_copy(struct lane_rest *h, const struct msg *m, struct str origin, struct cq *to)
 {
+    assert(h->may_copy);
     return retry_copy_add(h->l->b, h->batch, m, origin, to) == PUT_OK || waits(h, "the log does not take its messages");
 }
 

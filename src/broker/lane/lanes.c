@@ -23,6 +23,7 @@
 #include "model/lane.h"
 #include "model/mirrored.h"
 #include "store/deletion.h"
+#include <assert.h>
 #include <stdlib.h>
 
 enum {
@@ -235,6 +236,7 @@ static void drain(struct lane_step *s, const struct lane_topic *t)
     struct lane_reader *r = t->reader;
     const struct lane_range *last = t->closing;
     bool done;
+    assert(last->to != LANE_OPEN); /* the lane's members still take the messages of an open range */
     if (store_group_deleted_at(s->b->store, last->base) > last->to) {
         done = true;
     } else if (is_deleted(s->b, r->topic)) {
@@ -259,6 +261,7 @@ static void log_change(struct lane_step *s, const struct lane_reader *r, const c
 
 static void open_range(struct lane_step *s, const struct lane_topic *t, const struct lane_range *wanted)
 {
+    assert(t->open == NULL || t->open->to != LANE_OPEN); /* a close would leave the other range open */
     s->ranges[s->count++] = *wanted;
     t->reader->opened_ms = s->now;
     log_change(s, t->reader, "opens");

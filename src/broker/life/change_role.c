@@ -19,6 +19,7 @@
 #include "os/thread.h"
 #include "store/replica.h"
 #include "tier/tier.h"
+#include <assert.h>
 #include <errno.h>
 
 int broker_begin_epoch(struct broker *b, int32_t epoch, struct err *err)
@@ -79,6 +80,7 @@ bool broker_demote(struct broker *b, int64_t next, int64_t timeout_ms, struct er
     while (!(whole = replicas_these_have(b->replicas, &next, 1, end)) &&
            replicas_these_have(b->replicas, &next, 1, 0) && clock_mono_ms() < until)
         thread_sleep_ms(1);
+    assert(store_log_end(b->store) <= end); /* the next master would lack a later record */
     /* Must happen before the next master copies the consumer offsets: offsets that are committed to this broker later
      * are reported to the next master. */
     offset_follow(b->offsets);

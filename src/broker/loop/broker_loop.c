@@ -13,6 +13,7 @@
 #include "broker/topic/topic_manager.h"
 #include "os/clock.h"
 #include "store/replica.h"
+#include <assert.h>
 #include <stdlib.h>
 
 enum { PARKED_FEW = 8, TOPICS_KNOWN = 4096 };
@@ -105,6 +106,8 @@ static int64_t deadline_of(const struct broker *b, const struct loop_put *p, int
 
 void broker_loop_park(struct broker_loop *bl, struct loop_put *p, int64_t end_offset)
 {
+    net_assert_on_loop(bl->loop);
+    assert(end_offset <= store_log_end(bl->broker->store)); /* or a later record's sync would count for it */
     const struct store_conf *c = bl->broker->store_conf;
     p->next = NULL;
     p->end_offset = end_offset;

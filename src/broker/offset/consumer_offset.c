@@ -16,6 +16,7 @@
 #include "broker/topic/topic_manager.h"
 #include "os/clock.h"
 #include "os/thread.h"
+#include <assert.h>
 #include <stdlib.h>
 
 enum {
@@ -225,6 +226,7 @@ static bool set(struct offset_manager *m, struct str group, struct str topic, in
         q = NULL;
     }
     if (q) {
+        assert((which != ADVANCED && which != RAISED) || offset > q->committed); /* or messages would come again */
         *old = q->committed;
         if (!set_committed(m, s, e, q, which, offset))
             q = NULL;

@@ -5,6 +5,8 @@
 #include "broker/offset/offset_holdings.h"
 #include "os/clock.h"
 
+#include <assert.h>
+
 /* Programs that keep their own offsets may never obey, and Java's broker tells them only once. */
 enum { TOLD_MOST = 16 };
 enum {
@@ -22,6 +24,7 @@ static void set_reset(struct offset_manager *m, struct offset_locked at, struct 
     if (old.kind == to.kind && old.offset == to.offset && old.stale_from == to.stale_from &&
         old.stale_to == to.stale_to)
         return;
+    assert(old.kind == RESET_NONE || offset_any_reset(m)); /* pulls ignore a reset that is not counted */
     atomic_fetch_add(&m->resets, (to.kind != RESET_NONE) - (old.kind != RESET_NONE));
     q->reset_kind = to.kind;
     q->reset_offset = to.offset;

@@ -107,6 +107,7 @@ static void store(struct broker_loop *bl, struct loop_waiter *w)
     const struct pop_key *k = &r->acks.key;
     enum put_status status = PUT_UNKNOWN_ERROR;
     struct msg m;
+    assert(r->request_count > 0 && r->request_count <= r->acks.count && r->acks.count <= POP_MAX_MESSAGES);
     pop_acks_record(&r->acks, r->acks.count > 1, clock_wall_ms(), &pl->body, &pl->properties, &m);
     if (buf_ok(&pl->body) && buf_ok(&pl->properties))
         status = pop_log_add(bl, r->revive_queue, k, k->pop_time + k->invisible_ms, &m, &r->put);

@@ -34,6 +34,7 @@
 
 static void end(struct broker_loop *bl, struct pop_ack_op *op)
 {
+    assert(op->records == 0); /* the consumer is answered only when all its records have a result */
     struct pop_ack_result r = {0};
     struct refusal no;
     if (op->failure == PUT_OK) {
@@ -85,6 +86,7 @@ static void begin_ack(struct pop_ack_op *op)
 
 static void add_acks(struct broker_loop *bl, struct pop_ack_op *op, const struct popped_messages *m)
 {
+    assert(op->records > 0 && m->revive_queue != POP_ORDER_QUEUE);
     if (ack_record_add(bl, m, &op->put))
         op->records++;
     else
@@ -343,6 +345,7 @@ static void close_old_checkpoint(struct broker_loop *bl, struct loop_put *put, c
 static void add_checkpoint(struct broker_loop *bl, struct pop_ack_op *op, const struct popped_message *old,
                            const struct pop_checkpoint *c)
 {
+    assert(c->key.pop_time > old->key.pop_time); /* with the same key, closing the old one would close both */
     struct pop_loop *pl = pop_loop_of(bl);
     struct pending_change *ch = pending_change_new(op, old);
     enum put_status status = PUT_UNKNOWN_ERROR;

@@ -47,6 +47,7 @@ static void end_found(struct pop_op *p)
         };
         count += part->count;
     }
+    assert(count == p->count || p->failure != PUT_OK); /* only a failure keeps taken messages from the consumer */
     r.found = found;
     if (count == 0) {
         end_failed(p);
@@ -74,11 +75,13 @@ static void commit_offset(struct broker *b, const struct pop_queue *q, int64_t o
 /* Completes the pop when all checkpoints are in the log or have failed. */
 static void finish_pop(struct pop_op *p)
 {
+    assert(!p->order); /* the offset of an ordered pop moves only with acknowledgements */
     struct broker *b = p->bl->broker;
     for (uint32_t i = 0; i < p->part_count; i++) {
         struct pop_part *part = &p->parts[i];
         struct pop_queue *q = part->queue;
         int64_t commit;
+        assert(q->owner == (int)net_loop_id(p->bl->loop));
         if (!part->failed)
             atomic_fetch_add_explicit(&q->inflight, part->count, memory_order_relaxed);
         if (pop_queue_done(q, !part->failed, part->start, &commit))
@@ -126,6 +129,7 @@ static void appended(struct broker_loop *bl, struct loop_put *put, const struct 
 
 static enum put_status put_checkpoint(struct pop_op *p, const struct pop_part *part)
 {
+    assert(part->count > 0 && part->first + part->count <= p->count);
     struct broker *b = p->bl->broker;
     struct pop_loop *pl = pop_loop_of(p->bl);
     const struct pop_group *g = part->queue->group;
@@ -183,6 +187,7 @@ static void granted(struct broker_loop *bl, struct loop_put *put, const struct p
 
 void pop_put_checkpoints(struct pop_op *p)
 {
+    assert(p->part_count > 0 && p->done == 0); /* results are matched with the parts by their order */
     bool any = false;
     if (p->order) {
         p->put.done = granted;

@@ -14,6 +14,7 @@
 #include "base/map.h"
 #include "broker/loop/wait_list.h"
 #include "os/thread.h"
+#include <assert.h>
 #include <stdlib.h>
 
 enum { QUEUES_MAX = 65536 };
@@ -251,6 +252,7 @@ int64_t pop_queue_start(struct pop_queue *q, int64_t committed)
 void pop_queue_put(struct pop_queue *q, int64_t next)
 {
     pthread_mutex_lock(&q->lock);
+    assert(q->owner >= 0); /* two loops would deliver the same messages */
     q->pending++;
     q->next = next;
     pthread_mutex_unlock(&q->lock);
@@ -269,6 +271,7 @@ bool pop_queue_skip(struct pop_queue *q, int64_t next)
 bool pop_queue_done(struct pop_queue *q, bool ok, int64_t start, int64_t *commit)
 {
     pthread_mutex_lock(&q->lock);
+    assert(q->pending > 0 && q->owner >= 0); /* the offset moves only after the last checkpoint */
     if (!ok && start < q->next)
         q->next = start;
     bool last = --q->pending == 0;

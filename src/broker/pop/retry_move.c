@@ -18,6 +18,7 @@
 #include "model/mirrored.h"
 #include "os/clock.h"
 #include "store/deletion.h"
+#include <assert.h>
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -255,6 +256,7 @@ static void commit_moved(struct retry_mover *m)
     struct broker *b = m->b;
     for (size_t i = 0; i < m->moved_count; i++) {
         const struct moved_range *r = &m->moved[i];
+        assert(r->to > r->committed);
         struct str group = r->group->name, retries = cq_topic(r->queue);
         int64_t now = offset_query(b->offsets, group, retries, cq_id(r->queue));
         if (store_deleted_at(b->store, retries) >= m->log_begin ||

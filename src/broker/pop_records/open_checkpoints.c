@@ -5,6 +5,7 @@
  */
 #include "broker/pop_records/open_checkpoints.h"
 
+#include <assert.h>
 #include <limits.h>
 #include <stdlib.h>
 
@@ -75,6 +76,7 @@ int open_checkpoint_left(const struct open_checkpoint *o)
 static int report(const struct open_checkpoints *all, const struct open_checkpoint *o, int before)
 {
     int left = open_checkpoint_left(o);
+    assert(left <= before || before == 0); /* an acknowledged message is not opened again */
     if (all->changed && left != before)
         all->changed(all->arg, &o->c.key, left - before);
     return before - left;

@@ -21,6 +21,7 @@
 #include "os/clock.h"
 #include "store/deletion.h"
 #include "store/retention.h"
+#include <assert.h>
 #include <stdlib.h>
 
 enum {
@@ -292,6 +293,8 @@ static int64_t deliver_entries(struct level_turn *t, int64_t offset, const struc
     }
     store_window_free(&t->window);
     struct put_outcome put = broker_put_batch(s->batch);
+    assert(put.stored <= handled); /* a message that is stored but not passed would come twice */
+    assert(handled <= n);
     if (put.failed_at < handled) {
         LOG_LIMITED(LOG_WARN, "broker", "cannot deliver delayed messages of level %d now, trying again", t->level);
         handled = put.failed_at;

@@ -12,6 +12,7 @@
 #include "os/clock.h"
 #include "os/fs.h"
 #include "os/host.h"
+#include <assert.h>
 #include <errno.h>
 #include <stdlib.h>
 
@@ -47,6 +48,7 @@ static void flush_when_due(struct timer *t, int64_t now)
     bool awaited = t->sweep.phase == SWEEP_CONFIRM || t->flush_wanted;
     if (!t->has_snapshot && now >= t->next_flush_ms && (t->changed || awaited || now - t->next_flush_ms >= CLEAN_MS)) {
         t->next_flush_ms = now + t->b->store_conf->timerFlushIntervalMs;
+        assert(t->round.n == 0 && t->round.bytes == 0); /* saved progress must not pass messages that are not stored */
         timers_snapshot(t->files, clock_wall_ms());
         t->snapshot_end = timers_mark(t->files).commit_end;
         t->has_snapshot = true;

@@ -11,6 +11,8 @@
 #include "broker/loop/undelivered.h"
 #include "os/clock.h"
 
+#include <assert.h>
+
 enum {
     WANT_SPAN = 16 * 1024 * 1024,
     SAME_ID_MAX = 16, /* most records with one message id that are compared with a timed message */
@@ -225,6 +227,7 @@ static size_t may_read(const struct timer *t, const struct cq *q, int64_t offset
 /* Takes the messages of these entries, of which the first is at the queue offset. Returns how many are done. */
 static size_t take_all(struct timer *t, const struct store_entry *entries, size_t n, int64_t offset)
 {
+    assert(t->round.n == 0 && t->round.bytes == 0);
     enum timer_outcome last = TIMER_PASSED;
     int64_t from = entries[0].physical_offset, span = entries[n - 1].physical_offset - from;
     size_t taken = 0;
@@ -235,6 +238,7 @@ static size_t take_all(struct timer *t, const struct store_entry *entries, size_
            (last = take(t, &entries[taken], offset + (int64_t)taken, taken)) == TIMER_PASSED)
         taken++;
     size_t done = timer_put_commit(t, t->write_ms, taken);
+    assert(done <= taken); /* the read position passes only messages that were taken */
     if (done < taken)
         last = TIMER_FAILED;
     else

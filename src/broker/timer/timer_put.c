@@ -10,10 +10,13 @@
 #include "os/clock.h"
 #include "store/deletion.h"
 
+#include <assert.h>
+
 /* ---- discards ---- */
 
 enum timer_outcome timer_discard(struct timer *t, struct discard d)
 {
+    assert(!t->follows); /* only the broker that delivers a message may give it up */
     d.kind = DISCARD_TIMED;
     d.topic = STR_LIT(TIMER_TOPIC);
     return discard_pass(t->b, &d) ? TIMER_PASSED : TIMER_WAITS;
@@ -106,6 +109,7 @@ static bool has_destination(const struct timer_message *m)
 enum timer_outcome timer_put_due(struct timer *t, const struct timer_message *m, int64_t enqueue_ms,
                                  enum timer_event event, size_t index)
 {
+    assert(!t->follows); /* its master delivers the message too */
     if (m->delete_key.len)
         return TIMER_PASSED; /* a recall that is read after the delivery time has no effect */
     if (!has_destination(m))
@@ -139,6 +143,7 @@ enum put_status timer_put_anew(struct timer *t, const struct timer_message *m, i
 void timer_put_entry(struct timer *t, const struct timer_entry *e, size_t index)
 {
     struct timer_round *r = &t->round;
+    assert(r->n < TIMER_BATCH && (r->n == 0 || r->at[r->n - 1] < index)); /* a failure cuts the round by this order */
     r->at[r->n] = index;
     r->entries[r->n++] = *e;
 }
@@ -237,6 +242,7 @@ static size_t commit_messages(struct timer *t, size_t n)
 
 size_t timer_put_commit(struct timer *t, int64_t write_ms, size_t n)
 {
+    assert(mutex_is_locked(&t->stepping));
     struct timer_round *r = &t->round;
     n = commit_messages(t, n);
     while (r->n && r->at[r->n - 1] >= n)

@@ -8,6 +8,8 @@
 #include "broker/saved/confirmed.h"
 #include "broker/timer/timer_int.h"
 
+#include <assert.h>
+
 enum { DIGEST_LOCK_MS = 200 };
 
 /* ---- progress of other brokers ---- */
@@ -88,6 +90,7 @@ bool timer_is_confirmed(struct timer *t, int64_t commit_end)
 /* Under load the newest progress is never confirmed yet, so an earlier state is kept until it is. */
 void timer_publish(struct timer *t, bool all)
 {
+    assert(t->round.n == 0 && t->round.bytes == 0); /* other brokers skip all that this progress passes */
     struct tcheck_mark now = timers_mark(t->files);
     if (all || timer_is_confirmed(t, now.commit_end))
         t->unconfirmed = now;

@@ -10,6 +10,7 @@
 #include "broker/timer/timer_int.h"
 #include "message/recall_limit.h"
 #include "os/clock.h"
+#include <assert.h>
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -449,6 +450,7 @@ static void record_lost_ahead(struct timer *t, size_t from)
 static void finish_slot(struct timer *t)
 {
     struct timer_slot *s = &t->slot;
+    assert(s->open && s->n_starts == 1 && s->next >= s->n_units); /* all parts of the slot are delivered */
     for (struct map_slot *e = NULL; (e = map_next(&s->deleted, e));) {
         const struct timer_deleted *d = e->value;
         if (d->topic.len)
@@ -463,6 +465,7 @@ static enum timer_outcome deliver_round(struct timer *t)
     struct timer_slot *s = &t->slot;
     enum timer_outcome last = TIMER_PASSED;
     size_t i = s->next;
+    assert(s->open && t->round.n == 0 && t->round.bytes == 0);
     if (!t->follows)
         read_ahead(t);
     while (i < s->n_units && i - s->next < TIMER_BATCH && t->round.bytes < TIMER_BATCH_BYTES &&
@@ -471,6 +474,7 @@ static enum timer_outcome deliver_round(struct timer *t)
     if (last == TIMER_WAITS)
         record_lost_ahead(t, i + 1);
     s->next = timer_put_commit(t, s->time_ms, i);
+    assert(s->next <= i); /* only messages that were handled count as done */
     timers_set_done(t->files, s->before + (int64_t)s->next);
     return s->next < i ? TIMER_FAILED : last;
 }

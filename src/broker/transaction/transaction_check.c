@@ -25,6 +25,7 @@
 #include "store/age_clock.h"
 #include "store/deletion.h"
 #include "store/retention.h"
+#include <assert.h>
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -224,6 +225,7 @@ static bool take_slot(struct half_search *s, int32_t *slot)
 {
     if (*slot == 0)
         return false;
+    assert(s->open[*slot - 1] > 0); /* at 0 the op message is passed, and its decisions are forgotten */
     s->open[*slot - 1]--;
     *slot = 0;
     return true;
@@ -456,6 +458,7 @@ static void learn_carried(struct half_search *s)
 /* Notes up to where the half queue and the op queue are finished. */
 static void note_progress(struct half_search *s, int64_t half_next)
 {
+    assert(half_next >= s->half_offset);
     struct transaction_progress *p = &s->t->progress;
     note_finished(s, half_next);
     if (s->half_next == s->half_offset && s->op_next == s->op_offset)

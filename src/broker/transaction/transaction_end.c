@@ -22,6 +22,7 @@
 #include "os/clock.h"
 #include "os/mapping.h"
 #include "store/deletion.h"
+#include <assert.h>
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -140,6 +141,7 @@ static enum transaction_state state_after(const struct transaction_end *e)
 static bool prepare(struct broker *b, const struct transaction_end *e, const struct msg_view *half, struct deciding *d,
                     struct store_msg *put, struct buf *text)
 {
+    assert(e->decision != TRANSACTION_UNDECIDED); /* it would be stored as a rollback */
     d->state = state_after(e);
     d->half_offset = half->m.queue_offset;
     d->born_ms = half->m.born_time;
@@ -198,6 +200,7 @@ static enum read_verdict read_half(struct broker *b, const struct caller *c, con
 static bool store_decision(struct broker *b, const struct transaction_end *e, const struct msg_view *half,
                            struct transaction_outcome *o, struct refusal *no)
 {
+    assert(o->state == TRANSACTION_OPEN || o->state == TRANSACTION_ROLLED_BACK_BY_CHECK); /* other decisions stand */
     struct buf text = {0};
     struct deciding d = {.overrides = o->state == TRANSACTION_ROLLED_BACK_BY_CHECK};
     struct store_msg put;
@@ -298,12 +301,14 @@ static bool decide(struct broker *b, const struct transaction_end *e, const stru
     struct transaction_outcome first;
     if (!standing_decision(b, e, half, &first, no))
         return false;
+    assert(transaction_is_decided(first));
     if (e->decision == TRANSACTION_COMMIT && first.state == TRANSACTION_ROLLED_BACK)
         return refuse_late_commit(b, e, half, no);
     if (e->decision == TRANSACTION_ROLLBACK && first.state == TRANSACTION_COMMITTED)
         return refuse(no, REFUSED_ILLEGAL_OPERATION,
                       "the transaction was committed before this rollback, and " TRANSACTION_DECIDED_BEFORE
                       ": its message is delivered. A check must not commit work that can still fail");
+    assert(e->decision != TRANSACTION_COMMIT || first.state == TRANSACTION_COMMITTED); /* the producer gets a success */
     return e->oneway || await_safe(b, first.log_end, no);
 }
 

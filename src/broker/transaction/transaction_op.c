@@ -10,6 +10,7 @@
 #include "broker/topic/topic_manager.h"
 #include "broker/transaction/transaction_int.h"
 #include "os/clock.h"
+#include <assert.h>
 #include <stdlib.h>
 
 #define OP_PROPERTIES MSG_PROP_WAIT "\1true\2" MSG_PROP_TAGS "\1" TRANSACTION_OP_TAG "\2"
@@ -170,6 +171,7 @@ static bool write_some(struct transactions *t, struct topic *topic, bool all)
         return false;
     }
     pthread_mutex_lock(&o->lock);
+    assert(o->written <= o->count && o->written_size <= o->bytes); /* only offsets that are stored are forgotten */
     o->first += o->written;
     o->count -= o->written;
     o->bytes -= o->written_size;

@@ -12,6 +12,8 @@
 #include "broker/topic/topic_manager.h"
 #include "broker/transaction/transaction_int.h"
 
+#include <assert.h>
+
 enum { ROOM_MS = 1000 };
 
 struct cq *transaction_queue(struct broker *b, const char *topic)
@@ -89,6 +91,7 @@ void transaction_progress_commit(struct transactions *t, int64_t patience_ms)
         return;
     if (!await_discards(t, patience_ms))
         return;
+    assert(p->n_unrecorded == 0); /* the journal has every half message that is passed without a decision */
     offset_commit(b->offsets, STR_LIT(TRANSACTION_GROUP), STR_LIT(TRANSACTION_HALF_TOPIC), 0, p->half);
     offset_commit(b->offsets, STR_LIT(TRANSACTION_GROUP), STR_LIT(TRANSACTION_OP_TOPIC), 0, p->op);
     if (p->stored && offset_save_changes(b->offsets, &err) < 0)
