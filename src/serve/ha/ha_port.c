@@ -28,6 +28,7 @@
 #include "serve/ha/piece_size.h"
 #include "store/replica.h"
 #include "wire/ha/ha_frame.h"
+#include <assert.h>
 #include <errno.h>
 #include <inttypes.h>
 #include <limits.h>
@@ -124,6 +125,8 @@ static void add_head(struct copy *c, uint32_t len)
     struct ha_port *p = c->port;
     uint8_t head[HA_HEAD_MAX];
     struct ha_chunk chunk = {.offset = c->next, .len = len};
+    /* The replica has said where its log ends. */
+    assert(c->admitted && c->next >= 0 && (p->epochs == NULL || c->greeted));
     if (p->epochs) {
         int64_t end;
         struct epoch e = epochs_at(p->epochs, c->next, &end);
@@ -192,6 +195,7 @@ static uint32_t piece_max(const struct copy *c)
     int64_t max = c->yields ? FEW_BYTES : piece_size_max(&c->piece, c->port->conf), end;
     if (c->port->epochs) {
         epochs_at(c->port->epochs, c->next, &end);
+        assert(end > c->next);
         max = end - c->next < max ? end - c->next : max;
     }
     return (uint32_t)max;
@@ -416,6 +420,7 @@ static void opened(struct net_conn *conn)
 /* Starts sending after the replica's first report. Offset 0 means that the replica has no log. */
 static bool begin_copy(struct copy *c, int64_t offset)
 {
+    assert(c->next < 0 && offset >= 0); /* a connection joins the replicas once */
     struct store_stats st;
     if (broker_is_slave(c->port->broker))
         return false; /* this broker is not the master */
@@ -517,6 +522,7 @@ static ptrdiff_t take_reports(struct copy *c, const uint8_t *bytes, size_t len, 
         return 0;
     c->heard_ms = net_loop_now_ms(c->loop);
     if (offset >= 0) {
+        assert(offset <= c->next); /* sends are acknowledged only for what this connection has reached */
         piece_size_reported(&c->piece, offset, c->heard_ms);
         replica_has(c->port->replicas, &c->replica, offset);
     }

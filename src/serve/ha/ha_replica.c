@@ -36,6 +36,7 @@
 #include "store/replica.h"
 #include "wire/ha/ha_input.h"
 #include "wire/remoting/signature.h"
+#include <assert.h>
 #include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
@@ -105,6 +106,9 @@ static bool say(struct ha_replica *r, struct stream *s, const uint8_t *bytes, si
 static bool report(struct ha_replica *r, struct stream *s, int64_t offset)
 {
     uint8_t bytes[HA_REPORT];
+    /* The master acknowledges sends up to this offset. */
+    assert(offset <= store_log_end(r->store));
+    assert(!store_sync_flush(r->store) || offset <= store_flushed(r->store));
     ha_report_write(bytes, r->epochs, offset);
     s->reported = offset;
     return say(r, s, bytes, ha_report_size(r->epochs));
@@ -167,6 +171,7 @@ static bool take_log(struct ha_replica *r, struct stream *s, struct err *err)
     if (used < 0)
         return false;
     s->at += used;
+    assert(s->at <= store_log_end(r->store)); /* the bytes that are dropped now are in the log */
     ha_input_stored(&s->in, (size_t)used);
     return true;
 }
@@ -368,6 +373,7 @@ static bool agree(struct ha_replica *r, struct stream *s, struct err *err)
      * older epoch. */
     if (common == s->at)
         return epochs_cut(r->epochs, s->at, err) == 0;
+    assert(common >= 0 && common < s->at);
     r->events.cut_at(r->events.arg, common);
     LOG(LOG_WARN, "ha",
         "removing %" PRId64 " bytes from offset %" PRId64 " on: the new master's log differs from there on",

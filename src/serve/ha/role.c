@@ -47,6 +47,7 @@ enum {
 static int become_master(struct broker_server *s, const struct rmq_group_state *state, struct err *err)
 {
     ha_replica_take_over(s->ha_replica, TAKE_OVER_MS);
+    assert(!broker_is_following(s->broker)); /* the log must not get records from two sources */
     /* A master of a later epoch has already written to this log, so this broker must not append to it. */
     if (broker_epoch(s->broker) > state->master_epoch)
         return err_set(err, ESTALE,
@@ -186,6 +187,7 @@ static bool restore(struct broker_server *s)
 
 static bool lead(struct broker_server *s, const struct rmq_group_state *state)
 {
+    assert(state->master_id == s->id);
     struct err err;
     if (life_is_slave(s) && !restore(s))
         return false;
