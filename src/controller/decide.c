@@ -301,9 +301,12 @@ static void propose_master(struct decision *out, const struct controller_view *v
     /* Decision 26: only a broker with all acknowledged messages becomes master, unless there are none or the operator
      * accepts their loss. */
     assert(id_set_has(&s->in_sync, id) || id_set_has(candidates(v, s), id) || s->in_sync.count == 0 || v->unclean);
+    assert(id != NO_BROKER && id != s->master);
     propose(out, s, MASTER_ELECTED, id);
     out->event.ids = first_in_sync(v, s, id, out->ids);
     assert(id_set_has(&out->event.ids, id));
+    for (size_t i = 1; i < out->event.ids.count; i++) /* an election brings no other broker into sync */
+        assert(id_set_has(&s->in_sync, out->event.ids.ids[i]));
     complete_propose(v, s, id, out);
     for (size_t i = 0; i < s->count && s->in_sync.count == 0; i++) {
         const struct live_broker *b = live_get(v->live, s->name, s->replicas[i].id);
@@ -420,6 +423,7 @@ static void return_master(const struct controller_view *v, const struct replica_
         REFUSE(out, MASTER_STILL_EXIST, "the master of %.*s stays where it is", STR_ARG(rq->name));
         return;
     }
+    assert(id_set_has(&s->in_sync, home)); /* a planned change loses nothing, even with enableElectUncleanMaster */
     propose_master(out, v, s, home);
 }
 
@@ -431,9 +435,11 @@ static void unstall(const struct controller_view *v, const struct replica_set *s
         REFUSE(out, MASTER_STILL_EXIST, "the master of %.*s stays where it is", STR_ARG(rq->name));
         return;
     }
+    assert(id_set_has(candidates(v, s), next));
     propose_master(out, v, s, next);
     /* Alone it acknowledges nothing, so all others stay complete in case they cannot replicate from it either. */
     out->event.ids.count = 1;
+    assert(out->event.ids.ids[0] == next);
     complete_propose(v, s, next, out);
 }
 
@@ -484,6 +490,7 @@ static void step_aside(const struct controller_view *v, const struct replica_set
                STR_ARG(rq->name));
         return;
     }
+    assert(id_set_has(&s->in_sync, next));
     propose_master(out, v, s, next);
     /* If an operator chose the former master, the usual master does not take over by itself. */
     out->event.by_hand = s->by_hand;
@@ -639,4 +646,5 @@ void decide(const struct controller_view *v, const struct controller_request *rq
     out->changes = out->awaits_heartbeat = false;
     out->no.code = REFUSED_NOT;
     wishes[rq->wish](v, replica_sets_get(v->replicas, rq->name), rq, out);
+    assert(!(out->changes && out->awaits_heartbeat)); /* a deferred request has decided nothing */
 }
