@@ -14,6 +14,7 @@
 #include "os/clock.h"
 #include "sdk/consumer/keys.h"
 
+#include <assert.h>
 #include <stdlib.h>
 
 enum said {
@@ -203,6 +204,7 @@ static void run_spare(struct work *w)
 
 void handle(struct held_message *h)
 {
+    assert(h->state == HELD_WAITING && !h->stale); /* no two handlers have it, and it is the turn of its key */
     crocket_consumer *k = h->q->k;
     h->state = HELD_BUSY;
     h->q->busy++;
@@ -458,6 +460,7 @@ static bool hear(struct held_message *h, int *result)
         q->busy -= h->stale; /* held_let_go has counted the message if it is stale */
         return true;
     }
+    assert(h->state == HELD_BUSY && q->busy > 0); /* at 0 the queue may go to another member */
     q->busy--;
     if (h->result != CROCKET_CONSUME_PENDING) {
         atomic_store(&h->m->said, SAID_NO_MORE);

@@ -7,6 +7,7 @@
 #include "base/log.h"
 #include "wire/remoting/headers/headers_client.h"
 
+#include <assert.h>
 #include <stdlib.h>
 
 /* Requests the queue's first offset again later. answer: the broker's refusal, to be logged, or NULL. */
@@ -23,6 +24,7 @@ static void find_later(struct process_queue *q, const struct rem_command *answer
 
 static void begin_at(struct process_queue *q, int64_t offset)
 {
+    assert(offset >= 0);
     q->pause_ms = 0;
     q->next_offset = q->polled = offset;
     pull_next(q);
@@ -154,6 +156,7 @@ static void ask_saved(struct process_queue *q, call_fn *done)
 static void save_ended(void *arg, const struct rem_command *answer, const char *why)
 {
     struct process_queue *q = arg;
+    assert(q->saving); /* one save at a time, so that an older offset cannot overtake a newer one */
     q->saving = false;
     if (answer && answer->code == RESP_SUCCESS) {
         q->saved = q->saving_offset;

@@ -1,5 +1,7 @@
 #include "sdk/consumer/process_queue.h"
 
+#include <assert.h>
+
 void process_queue_init(struct process_queue *q)
 {
     list_init(&q->node);
@@ -31,6 +33,7 @@ void process_queue_add_first(struct process_queue *q, struct held_message *h)
 
 void process_queue_remove(struct process_queue *q, struct held_message *h)
 {
+    assert(h->q == q && q->count > 0);
     list_del(&h->node);
     q->count--;
     q->bytes -= (int64_t)h->m->size;

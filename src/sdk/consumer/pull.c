@@ -15,6 +15,7 @@
 #include "wire/remoting/codes.h"
 #include "wire/remoting/headers/headers_client.h"
 
+#include <assert.h>
 #include <stdlib.h>
 
 enum {
@@ -242,6 +243,7 @@ static void pulled(void *arg, const struct rem_command *answer, const char *why)
     struct process_queue *q = arg;
     struct pull_resp place;
     const char *bad;
+    assert(q->pulling); /* the response to a cancelled pull would bring messages of the former offset */
     q->pulling = false;
     q->is_slow = clock_mono_ms() - q->pulled_ms >= SLOW_MS;
     if (answer == NULL) {
@@ -279,6 +281,7 @@ static void pulled(void *arg, const struct rem_command *answer, const char *why)
 
 static void pull(struct process_queue *q, struct server *s)
 {
+    assert(!q->pulling && q->next_offset >= 0); /* two open pulls would bring the same messages */
     const crocket_consumer *k = q->k;
     int64_t offset = offset_now(q);
     /* Before the first response, 0 only stands for the oldest message. Later the group's window counts from it. */

@@ -11,6 +11,7 @@
 #include "sdk/blocks.h"
 #include "sdk/consumer/keys.h"
 
+#include <assert.h>
 #include <stdlib.h>
 
 enum {
@@ -231,6 +232,7 @@ static bool waits_for_application(const struct process_queue *q)
 
 static void forget(struct process_queue *q)
 {
+    assert(q->busy == 0 && !q->saving); /* no result and no offset is on its way */
     crocket_consumer *k = q->k;
     for (struct list *n; (n = list_pop(&q->held));) {
         if (q->pop)

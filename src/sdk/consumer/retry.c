@@ -14,6 +14,7 @@
 #include "model/logic_queue.h"
 #include "wire/remoting/headers/headers_client.h"
 
+#include <assert.h>
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -22,6 +23,7 @@ enum { ANSWER_MS = 5000, HERE_MS = 5000, FIRST_LEVEL = 3 };
 static void end(struct held_message *h, bool taken)
 {
     struct process_queue *q = h->q;
+    assert(h->state == HELD_BUSY && q->busy > 0);
     q->busy--;
     if (taken)
         count_one(&q->k->counts.sent_back);

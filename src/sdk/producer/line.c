@@ -4,6 +4,7 @@
 #include "sdk/producer/order.h"
 #include "sdk/producer/stream.h"
 
+#include <assert.h>
 #include <stdlib.h>
 
 enum {
@@ -242,6 +243,7 @@ static void answered(void *arg, const struct rem_command *answer, enum rem_lost 
     struct pack_places places;
     pack_places_read(&places, answer);
     if (r->line) {
+        assert(r->line->in_flight == r);
         int64_t mean_us = r->first_us + r->waited_us / (int64_t)r->submitted.count;
         const struct pack_success success = {answer, &places, r->submitted.count, r->as_one.sent_us, mean_us};
         if (pack_note_success(&r->submitted, &r->as_one, &success)) {
@@ -295,6 +297,8 @@ static void ask(struct line *l, struct line_request *r, struct server *server)
     crocket_producer *p = l->topic->p;
     const struct route_place *place = &l->topic->route->by_key[l->at];
     struct pack_request request;
+    assert(&r->node == l->waiting.next && r->submitted.count > 0);       /* requests leave in their order */
+    assert(r->checked == r->submitted.count || p->sequences.count == 0); /* and overtake no sequence */
     list_del(&r->node);
     l->in_flight = r;
     r->until_ms = clock_mono_ms() + p->part.conf.sendMsgTimeout; /* as in a sequence, it begins with the turn */

@@ -4,6 +4,8 @@
 #include "os/clock.h"
 #include "sdk/producer/stream.h"
 
+#include <assert.h>
+
 #define ID_NAME   MSG_PROP_UNIQ_KEY "\x01"
 #define WAIT_PAIR MSG_PROP_WAIT "\x01true\x02"
 
@@ -248,6 +250,7 @@ const struct send_resp *pack_place_at(struct pack_places *p, const struct attemp
 
 bool pack_note_success(struct submissions *all, struct attempt *as_one, const struct pack_success *s)
 {
+    assert(s->count > 0 && (all->count == 0 || all->count == s->count)); /* each message is reported once */
     if (!s->places->known || s->answer->code != RESP_SUCCESS)
         return false;
     all->place = send_place_of(as_one, as_one->queue->topic, &s->places->place);

@@ -6,6 +6,7 @@
 
 #include "sdk/producer/order.h"
 
+#include <assert.h>
 #include <stdlib.h>
 
 enum { STORED_MAX = LINE_MESSAGES_MAX }; /* most sends in one call of a crocket_stored_fn */
@@ -77,6 +78,7 @@ static void tell_pack(struct successes *successes, struct submissions *all)
 
 static void tell_send(struct successes *successes, struct send *s)
 {
+    assert(s->is_stored || s->why || s->oneway);
     order_reported(s);
     tell(successes, &(struct submission){crocket_message_keep(s->m), s->tell, s->stored, s->arg}, s->why);
     send_free(s);
