@@ -3,6 +3,7 @@
 
 #include "admin/queues_wait.h"
 #include "client/admin/pinned.h"
+#include "client/admin/restore.h"
 #include "client/admin/topic.h"
 
 /* "create" takes all but the last two, "set" all but the first three. */
@@ -146,36 +147,22 @@ static void warn_of_moved_keys(struct admin *a)
                 STR_ARG(m->broker.name), p.name));
 }
 
-/* Runs a command of "crocket admin" with the topic and cluster. The other options have the same names there. */
-static int run_as(struct plain *p, const char *command, struct err *err)
+static int purge(struct admin *a, struct err *err)
 {
-    struct admin *a = p->a;
-    const struct admin_command *own = a->command, *other = admin_find_command(command);
-    const struct args own_args = a->args;
-    for (const struct arg_option *o = other->options; o < other->options + other->option_count; o++) {
-        const char *value = strcmp(o->name, "topic") == 0 ? p->name : NULL;
-        value = strcmp(o->name, "clusterName") == 0 ? p->cluster : value;
-        if (value && a->args.given_count < ARGS_MAX) {
-            a->args.given[a->args.given_count].option = o;
-            a->args.given[a->args.given_count++].value = value;
-        }
-    }
-    a->command = other;
-    int rc = other->run(a, err);
-    a->command = own;
-    a->args = own_args;
-    return rc;
+    struct plain p;
+    return plain_begin(&p, a, err) || admin_purge(a, str_from(p.name), err) ? -1 : plain_result(&p, "purged");
 }
 
-static int purge_or_restore(struct admin *a, struct err *err)
+static int restore(struct admin *a, struct err *err)
 {
-    bool purges = a->command->variant;
     struct plain p;
-    if (plain_begin(&p, a, err) || run_as(&p, purges ? "purgeTopic" : "restoreTrash", err))
+    struct rmq_brokers all;
+    if (plain_begin(&p, a, err) || rmq_all_replicas(&a->client, str_from(p.cluster), &all, err) ||
+        admin_restore(a, STR_NULL, str_from(p.name), all, err))
         return -1;
-    if (!purges && !args_has(&a->args, "as"))
+    if (!args_has(&a->args, "as"))
         warn_of_moved_keys(a);
-    return plain_result(&p, purges ? "purged" : "restored");
+    return plain_result(&p, "restored");
 }
 
 #define OF_TOPIC .operand = "TOPIC", .changes = CHANGES_GROUPS
@@ -189,9 +176,9 @@ static const struct admin_command commands[] = {
     {"pause topic", "stop its producers when they next fetch the route; consumers go on", OPTIONS(cluster_options),
      pause_or_resume, true, OF_TOPIC},
     {"resume topic", "let producers send to a topic again", OPTIONS(cluster_options), pause_or_resume, OF_TOPIC},
-    {"purge topic", "discard the messages of a topic for good, and keep the topic", OPTIONS(purge_options),
-     purge_or_restore, true, .operand = "TOPIC", .changes = CHANGES_TOPIC},
-    {"restore topic", "bring a deleted topic back from the trash", OPTIONS(restore_options), purge_or_restore,
-     .operand = "NAME", .changes = CHANGES_MASTERS},
+    {"purge topic", "discard the messages of a topic for good, and keep the topic", OPTIONS(purge_options), purge,
+     .operand = "TOPIC", .changes = CHANGES_TOPIC},
+    {"restore topic", "bring a deleted topic back from the trash", OPTIONS(restore_options), restore, .operand = "NAME",
+     .changes = CHANGES_MASTERS},
 };
 const struct admin_table plain_topic_commands = ADMIN_TABLE(commands);
