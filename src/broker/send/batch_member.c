@@ -3,16 +3,9 @@
 #include "store/read/open_batches.h"
 #include <stdio.h>
 
-#define UNCLEAR "the id names no single message of the batch"
-
 struct str batch_member_at(char id[BATCH_MEMBER_ID_SIZE], int64_t queue_offset)
 {
     return str_make(id, (size_t)snprintf(id, BATCH_MEMBER_ID_SIZE, "@%lld", (long long)queue_offset));
-}
-
-bool batch_member_was_unclear(const struct refusal *no)
-{
-    return strstr(no->text, UNCLEAR) != NULL;
 }
 
 /* Returns the index of the only message with this id; -1: there is none. */
@@ -52,7 +45,9 @@ static bool encode_member(const struct inner_batch *b, const struct msg *record,
         msg_encode(at, &m);
     buf_free(&properties);
     if (index < 0)
-        return refuse(no, REFUSED_SYSTEM_ERROR, UNCLEAR " at log offset %lld", (long long)record->physical_offset);
+        return refuse(no, id.len ? REFUSED_SYSTEM_ERROR : BATCH_MEMBER_UNNAMED,
+                      "the id names no single message of the batch at log offset %lld",
+                      (long long)record->physical_offset);
     return at || refuse(no, REFUSED_SYSTEM_BUSY, "[OVERLOAD]system busy, out of memory for a message of a batch");
 }
 

@@ -13,8 +13,8 @@ struct store;
 /* *v is a record in `record`. If that is a batch, replaces both by the message with this id. Refuses if the id names none
  * or several; a Remoting consumer then sends its message to the retry topic itself. */
 bool batch_member_pick(struct store *s, struct str id, struct buf *record, struct msg_view *v, struct refusal *no);
-/* Returns whether a refusal, also that of another broker, is for that reason. */
-bool batch_member_was_unclear(const struct refusal *no);
+/* The code of that refusal if there is no id. A code reaches a frontend from another broker too. */
+#define BATCH_MEMBER_UNNAMED REFUSED_INVALID_PARAMETER
 
 enum { BATCH_MEMBER_ID_SIZE = 24 };
 /* Returns the id that stands for the message with this queue offset. */

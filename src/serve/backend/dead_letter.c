@@ -91,7 +91,7 @@ static void store_dead_letter(struct work *w)
     struct refusal no;
     bool done = backend_send_back(l->backend, &l->by, l->receipt.pop.broker_name, &args, &no);
     /* Only now, because other brokers, and other records than batches, do not know this kind of id. */
-    if (!done && batch_member_was_unclear(&no)) {
+    if (!done && no.code == BATCH_MEMBER_UNNAMED) {
         char id[BATCH_MEMBER_ID_SIZE];
         args.id = batch_member_at(id, l->receipt.pop.offset);
         done = backend_send_back(l->backend, &l->by, l->receipt.pop.broker_name, &args, &no);
