@@ -12,7 +12,6 @@
 #include "admin/admin_int.h"
 #include "admin/preview/dry_run.h"
 #include "admin/print/screen.h"
-#include "client/plain_error.h"
 #include "client/tls_option.h"
 #include "os/thread.h"
 

@@ -4,7 +4,7 @@
 #include "admin/print/safe_text.h"
 #include "admin/print/terminal.h"
 #include "base/need.h"
-#include "client/plain_error.h"
+#include "client/failure.h"
 #include "message/topic_names.h"
 
 #include <errno.h>

@@ -51,11 +51,26 @@ enum rmq_remark {
     REMARK_NO_USER, /* the signer is unknown or locked */
     REMARK_WRONG_SIGNATURE,
     REMARK_LACKS_PERMISSION, /* the signature was accepted */
+    REMARK_NO_RESERVE_MARK,  /* with REMARK_UNKNOWN_ATTRIBUTE: the attribute is RESERVE_APPLIED */
+    REMARK_AWAY,             /* the master or the primary region is changing */
+    REMARK_DECIDED_BEFORE,   /* the transaction has ended the other way */
 };
 bool rmq_remark_is(struct str text, enum rmq_remark remark);
 bool rmq_has_remark(const struct err *err, enum rmq_remark remark);
 /* Brokers refuse to delete an attribute that is gone, and to set a fixed one again, also if an earlier attempt of the same
  * request is the reason. Returns the attribute that such an error names, as a view of it; null for other errors. */
 struct str rmq_refused_attribute(const struct err *err);
+
+/* ---- errors for people; programs, JSON and "crocket admin" keep the server's own code and remark ---- */
+
+/* The error for a refusal is the server, one of these, the code, ": " and the remark. */
+#define RMQ_TOOL_REFUSED    " answered with code "
+#define RMQ_LIBRARY_REFUSED " refuses with code "
+#define RMQ_SIGN_IN         " Sign in with ROCKETMQ_ACCESS_KEY and ROCKETMQ_SECRET_KEY" /* follows REMARK_UNSIGNED */
+
+enum { PLAIN_ERROR = 1024 };
+/* Returns the text of an error with a server's refusal in the user's words: without the numeric code, and with advice in
+ * place of the remarks that clients match. The result is `out`, or the text itself if it has no refusal. */
+const char *rmq_plain_error(const char *text, char out[PLAIN_ERROR]);
 
 #endif

@@ -1,5 +1,6 @@
 #include "sdk/error.h"
 
+#include "client/failure.h"
 #include "wire/remoting/command.h"
 
 #include <errno.h>
@@ -24,7 +25,7 @@ void error_refused(crocket_error *e, const char *who, const struct rem_command *
     for (size_t i = 0; i < sizeof causes / sizeof causes[0]; i++)
         if (causes[i].code == answer->code)
             e->cause = causes[i].cause;
-    snprintf(e->text, sizeof e->text, "%s refuses with code %d: %.*s", who, answer->code,
+    snprintf(e->text, sizeof e->text, "%s" RMQ_LIBRARY_REFUSED "%d: %.*s", who, answer->code,
              STR_ARG(str_is_null(answer->remark) ? STR_LIT("no reason given") : answer->remark));
 }
 

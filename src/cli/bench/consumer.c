@@ -7,6 +7,7 @@
 
 #include "base/json/json.h"
 #include "base/need.h"
+#include "client/failure.h"
 #include "client/sync_client.h"
 #include "message/message.h"
 #include "os/clock.h"
@@ -162,7 +163,7 @@ static void break_conn(struct consumer *c, struct consumer_conn *k, const char *
 
 void consumer_refused(struct consumer *c, const struct consumer_queue *q, const char *what, const struct rem_command *r)
 {
-    bench_note_error(c->run, "a %s of queue %d failed: broker answered with code %d: %.*s", what, q->spec.queue,
+    bench_note_error(c->run, "a %s of queue %d failed: broker" RMQ_TOOL_REFUSED "%d: %.*s", what, q->spec.queue,
                      r->code, STR_ARG(r->remark));
     c->errors++;
 }

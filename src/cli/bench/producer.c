@@ -13,6 +13,7 @@
 #include "base/need.h"
 #include "cli/bench/conn.h"
 #include "cli/bench/frame.h"
+#include "client/failure.h"
 #include "os/clock.h"
 #include "os/host.h"
 #include "wire/remoting/codes.h"
@@ -225,7 +226,7 @@ static bool is_taken(struct bench_producer *p, struct producer_conn *c, const st
     if (rem_is_stored(r->code))
         return !p->run->options->transaction || commit_half_message(p, c, r);
     p->errors++;
-    bench_note_error(p->run, "a send failed: broker answered with code %d: %.*s", r->code, STR_ARG(r->remark));
+    bench_note_error(p->run, "a send failed: broker" RMQ_TOOL_REFUSED "%d: %.*s", r->code, STR_ARG(r->remark));
     return false;
 }
 

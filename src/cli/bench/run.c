@@ -1,7 +1,7 @@
 /* Controls the phases of a benchmark, and prints its results. */
 #include "cli/bench/bench.h"
 
-#include "client/plain_error.h"
+#include "client/failure.h"
 #include "os/clock.h"
 
 #include <inttypes.h>

@@ -5,7 +5,6 @@
 #include "admin/print/time_text.h"
 #include "cli/cmd.h"
 #include "client/admin/history/history.h"
-#include "client/plain_error.h"
 #include "client/tls_option.h"
 #include "os/clock.h"
 

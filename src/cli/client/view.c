@@ -2,7 +2,6 @@
 
 #include "admin/admin.h"
 #include "cli/cmd.h"
-#include "client/plain_error.h"
 #include "client/tls_option.h"
 #include "model/retention.h"
 

@@ -9,7 +9,6 @@
 #include "cli/cmd.h"
 #include "client/admin/where.h"
 #include "client/admin/where_discards.h"
-#include "client/plain_error.h"
 #include "client/tls_option.h"
 
 #include <errno.h>

@@ -2,7 +2,7 @@
 
 #include "admin/print/safe_text.h"
 #include "base/need.h"
-#include "client/plain_error.h"
+#include "client/failure.h"
 #include "os/clock.h"
 
 #include <inttypes.h>

@@ -107,7 +107,7 @@ int rmq_update_topics(struct rmq_client *c, const char *address, const struct rm
                       struct err *err)
 {
     int rc = update_topics(c, address, t, count, err);
-    if (rc == 0 || !rmq_has_remark(err, REMARK_UNKNOWN_ATTRIBUTE) || !strstr(err->text, RESERVE_APPLIED))
+    if (rc == 0 || !rmq_has_remark(err, REMARK_UNKNOWN_ATTRIBUTE) || !rmq_has_remark(err, REMARK_NO_RESERVE_MARK))
         return rc;
     /* An older broker, where reserve.time has only one meaning. */
     struct rmq_topic_change *plain = arena_alloc(&c->arena, count * sizeof *plain);

@@ -2,7 +2,6 @@
 
 #include "client/change.h"
 #include "client/client_int.h"
-#include "client/plain_error.h"
 #include "wire/remoting/headers/headers_admin.h"
 
 #include <stdlib.h>

@@ -1,6 +1,7 @@
 /* Handles the gRPC call EndTransaction. */
 #include "serve/grpc/face_int.h"
 
+#include "client/failure.h"
 #include "message/transaction.h"
 
 void transaction_id_write(struct buf *out, struct str offset_id, int64_t queue_offset, struct str broker_name,
@@ -35,7 +36,7 @@ static void end_transaction(const struct grpc_call *c, struct transaction_end *e
     e->queue_offset = half->queue_offset;
     if (backend_end_transaction(backend_of(c), CALLER(c), half, e, &no))
         reply_ok(c);
-    else if (no.code == REFUSED_ILLEGAL_OPERATION && strstr(no.text, TRANSACTION_DECIDED_BEFORE))
+    else if (no.code == REFUSED_ILLEGAL_OPERATION && rmq_remark_is(str_from(no.text), REMARK_DECIDED_BEFORE))
         reply_status(c, PB_BAD_REQUEST, "%s", no.text); /* a repetition would not help */
     else
         reply_refused(c, &no);

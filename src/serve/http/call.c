@@ -1,7 +1,7 @@
 /* The failures of a call, its way to a worker and back, and its response. */
 #include "serve/http/face_int.h"
 
-#include "model/mirrored.h"
+#include "client/failure.h"
 #include "serve/backend/forward.h"
 #include "wire/latency.h"
 
@@ -46,10 +46,9 @@ static struct http_failure failure_with(struct port_call *c, enum failure_kind k
 
 struct http_failure failure_of(struct port_call *c, const struct refusal *no)
 {
-    /* Java's clients need the code for "busy" to try again while a broker has no master. */
-    bool is_away = str_starts(str_from(no->text), STR_LIT("[REJECTREQUEST]"));
-    /* A switch of regions has the code for "no permission", after which a script would give up. */
-    is_away |= str_find(str_from(no->text), STR_LIT(MIRROR_NO_CONSUMERS)) >= 0;
+    /* Java's clients need the code for "busy" to try again while a broker has no master. A switch of regions has the
+     * code for "no permission", after which a script would give up. */
+    bool is_away = rmq_remark_is(str_from(no->text), REMARK_AWAY);
     return failure_with(c, causes[no->code] && !is_away ? causes[no->code] : FAILED_UNAVAILABLE,
                         no->text[0] ? no->text : refusal_name(no->code));
 }

@@ -1,5 +1,5 @@
 /* Refusals in the user's words. program/first_mistakes has those of a real server. */
-#include "client/plain_error.h"
+#include "client/failure.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

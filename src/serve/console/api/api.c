@@ -1,7 +1,5 @@
 #include "serve/console/api/api.h"
 
-#include "client/plain_error.h"
-
 #include <errno.h>
 #include <stdlib.h>
 #include <strings.h>
