@@ -196,6 +196,7 @@ static int run_dry(struct admin *a, const struct admin_command *c, struct err *e
     if (capture_begin(&capture, err))
         return -1;
     dry_run_begin(&d);
+    d.in_words = c->operand != NULL;
     a->dry_run = &d;
     int rc = run_command(a, c, &d, err);
     a->dry_run = NULL;

@@ -10,7 +10,7 @@ const SHOWN = 50;
 
 /** Titles for the server's names. Configuration keys are shown unchanged. */
 const names: Record<string, string> = {
-  writeQueues: "Write queues",
+  writeQueues: "Queues",
   readQueues: "Read queues",
   perm: "Permission",
   paused: "Paused",
@@ -21,6 +21,7 @@ const names: Record<string, string> = {
   group: "Consumer group",
   retryPolicy: "Retry policy",
   retired: "Retired member",
+  "key.hash": "Key hash",
   ...settings,
 };
 
@@ -42,7 +43,8 @@ export function Warnings(props: { texts?: string[] }): JSX.Element {
 
 export function Effects(props: { effect: Effect }): JSX.Element {
   const e = props.effect;
-  const changes = e.changes.filter((c) => c.from !== c.to || c.error !== undefined || c.what === "reserve.time" || c.what === "retryPolicy"); // setting these again has an effect
+  const followsQueues = (c: Effect["changes"][number]): boolean => c.what === "readQueues" && e.changes.some((w) => w.what === "writeQueues" && w.where === c.where && w.from === c.from && w.to === c.to);
+  const changes = e.changes.filter((c) => !followsQueues(c)).filter((c) => c.from !== c.to || c.error !== undefined || c.what === "reserve.time" || c.what === "retryPolicy"); // setting these again has an effect
   const facts: [string, number | undefined][] = [
     ["Messages to delete", e.messages],
     ["Messages to consume again", e.again],

@@ -91,6 +91,7 @@ const chinese: Record<string, string> = {
   "Sends are refused, and consumers go on. Running producers notice it within about 30 seconds": "发送将被拒绝，消费不受影响。运行中的生产者约 30 秒内生效",
   "Its consumers get no messages. The messages wait, for as long as their topic keeps them": "其消费者将收不到消息。消息在主题的保留时间内继续等待",
   "Read queues": "读队列数",
+  "Key hash": "键哈希",
   "Write queues": "写队列数",
   "read and write": "可读写",
   "Replicas": "副本",

@@ -2,9 +2,9 @@
 #include "admin/plain/plain.h"
 
 #include "admin/admin.h"
+#include "admin/preview/dry_run.h"
 #include "admin/print/safe_text.h"
 #include "admin/queues_wait.h"
-#include "model/attribute_times.h"
 #include "model/attributes.h"
 #include "wire/remoting/signature.h"
 
@@ -168,14 +168,21 @@ int plain_wanted(struct admin *a, enum plan_kind kind, struct kv_table *out, str
                : err_set(err, ARGS_WRONG, "name what to change; crocket %s --help lists the options", a->command->name);
 }
 
-/* Returns "key: old -> new". */
-static const char *difference(struct plain *p, const struct plan_master *m, const struct kv_pair *to)
+static struct str or_default(struct str value)
 {
-    const char *unit = attribute_time_unit(to->key);
-    const struct str old = kv_table_get(&m->now, to->key);
-    return PLAIN_TEXT(p->a, "%.*s%s%s: %.*s -> %.*s", STR_ARG(str_skip(to->key, *to->key.ptr == '-')),
-                      unit ? " in " : "", unit ? unit : "", STR_ARG(old.len ? old : STR_LIT("default")),
-                      STR_ARG(to->value.len ? to->value : STR_LIT("default")));
+    return value.len ? value : STR_LIT("default");
+}
+
+/* Returns a line "word: old -> new" for each change. */
+static struct str *lines_of(struct plain *p, const struct word_changes *c)
+{
+    struct arena *a = &p->a->client.arena;
+    struct str *lines = need(arena_calloc(a, (c->new.pair_count + 1) * sizeof *lines));
+    SETTINGS_EACH(x, &c->new)
+        lines[x - c->new.pairs] =
+            WORD_TEXT(a, "%.*s: %.*s -> %.*s", STR_ARG(x->key), STR_ARG(or_default(kv_table_get(&c->old, x->key))),
+                      STR_ARG(or_default(x->value)));
+    return lines;
 }
 
 static bool is_fixed(struct str key)
@@ -188,16 +195,32 @@ static bool is_fixed(struct str key)
 
 int plain_check_unchanged(struct plain *p, const struct kv_table *wanted, struct err *err)
 {
+    struct arena *a = &p->a->client.arena;
+    const struct plan_master *m = NULL;
+    struct word_changes c = {0};
+    struct kv_table then = {0};
+    bool is_other_kind = false;
+    SETTINGS_EACH(x, wanted)
+        m = m ? m : plan_differs(&p->plan, wanted, x->key);
+    if (m == NULL)
+        return 0;
+    SETTINGS_EACH(x, &m->now)
+        settings_put(a, &then, x->key, x->value);
     SETTINGS_EACH(x, wanted) {
-        const struct plan_master *m = plan_differs(&p->plan, wanted, x->key);
-        if (m && is_fixed(x->key))
-            return err_set(err, EEXIST, "%s %s exists as another kind (%s), which cannot change. Choose another name",
-                           p->kind, p->name, difference(p, m, x));
-        if (m)
-            return err_set(err, EEXIST, "%s %s exists, and this would change it (%s). To do that: crocket set %s %s",
-                           p->kind, p->name, difference(p, m, x), p->kind, p->name);
+        if (plan_differs(&p->plan, wanted, x->key) == NULL)
+            continue;
+        is_other_kind |= is_fixed(x->key);
+        settings_put(a, &then, x->key, x->value);
+        if (str_eqz(x->key, SET_QUEUES)) /* the word stands for both numbers */
+            settings_put(a, &then, STR_LIT(SET_READ_QUEUES), x->value);
     }
-    return 0;
+    words_compare(a, p->plan.kind, &m->now, &then, &c);
+    const char *changes = need_str(arena_join(a, ", ", lines_of(p, &c), c.new.pair_count)).ptr;
+    if (is_other_kind)
+        return err_set(err, EEXIST, "%s %s exists as another kind (%s), which cannot change. Choose another name",
+                       p->kind, p->name, changes);
+    return err_set(err, EEXIST, "%s %s exists, and this would change it (%s). To do that: crocket set %s %s", p->kind,
+                   p->name, changes, p->kind, p->name);
 }
 
 int plain_open_queues(struct admin *a, struct plan *plans, size_t count, bool *has_waited, struct err *err)
@@ -225,12 +248,28 @@ int plain_open_queues(struct admin *a, struct plan *plans, size_t count, bool *h
     return 0;
 }
 
+/* Gives the request that a dry run has held back for a master the words of the plan. */
+static void reword(struct plain *p, const struct plan_master *m, struct change *held)
+{
+    struct word_changes c = {0};
+    words_compare(&p->a->client.arena, p->plan.kind, m->has ? &m->now : NULL, &m->then, &c);
+    held->has_words = !m->has || c.new.pair_count;
+    SETTINGS_EACH(x, &c.new)
+        change_word(p->a->dry_run, held, x->key, m->has ? or_default(kv_table_get(&c.old, x->key)) : STR_NULL,
+                    or_default(x->value));
+}
+
 int plain_run(struct plain *p, struct err *err)
 {
     plain_print_warnings(&p->plan);
     if (plain_open_queues(p->a, &p->plan, 1, &(bool){false}, err))
         return -1;
     int rc = plans_run(&p->plan, 1, err);
+    if (p->a->dry_run && p->plan.kind != PLAN_USER && p->plan.action != PLAN_DELETE)
+        PLAN_EACH(m, &p->plan)
+            for (struct change *c = p->a->dry_run->first; c; c = c->next)
+                if (str_eqz(c->server, m->broker.address) && str_eqz(c->kind, p->kind) && str_eqz(c->name, p->name))
+                    reword(p, m, c);
     plain_print_warnings(&p->plan);
     return rc;
 }
@@ -284,13 +323,17 @@ int plain_result(struct plain *p, const char *result)
 
 int plain_print_changes(struct plain *p)
 {
-    struct kv_table lines = {0};
-    PLAN_EACH(m, &p->plan)
+    struct word_changes c = {0};
+    bool has_changed = false;
+    PLAN_EACH(m, &p->plan) {
+        if (!m->has)
+            continue;
         SETTINGS_EACH(x, &m->then)
-            if (m->has && !str_eq(x->value, kv_table_get(&m->now, x->key)) && settings_find(&lines, x->key) == NULL)
-                settings_put(&p->a->client.arena, &lines, x->key, str_from(difference(p, m, x)));
-    plain_result(p, lines.pair_count ? "changed" : "unchanged");
-    SETTINGS_EACH(x, &lines)
-        output_line(&p->a->out, "%s", x->value.ptr);
+            has_changed |= !str_eq(x->value, kv_table_get(&m->now, x->key));
+        words_compare(&p->a->client.arena, p->plan.kind, &m->now, &m->then, &c);
+    }
+    plain_result(p, has_changed ? "changed" : "unchanged");
+    for (const struct str *line = lines_of(p, &c); line->ptr; line++)
+        output_line(&p->a->out, "%s", line->ptr);
     return 0;
 }

@@ -276,6 +276,31 @@ struct kv_table words_write(struct arena *a, enum plan_kind kind, const struct k
     return back.words;
 }
 
+/* Returns the value that a list of changes shows for a word. An attribute has its own, also where a word gives it. */
+static struct str shown(enum plan_kind kind, struct str word, const struct kv_table *words,
+                        const struct kv_table *settings)
+{
+    return is_raw(word) && vocabularies[kind]->raw_help ? kv_table_get(settings, str_skip(word, 1))
+                                                        : kv_table_get(words, word);
+}
+
+void words_compare(struct arena *a, enum plan_kind kind, const struct kv_table *now, const struct kv_table *then,
+                   struct word_changes *out)
+{
+    const struct kv_table none = {0}, before = now ? words_write(a, kind, now) : none;
+    const struct kv_table after = words_write(a, kind, then), *sides[] = {&after, &before};
+    for (size_t i = 0; i < 2; i++)
+        SETTINGS_EACH(x, sides[i]) {
+            const struct str from = shown(kind, x->key, &before, now ? now : &none);
+            const struct str to = shown(kind, x->key, &after, then), name = str_skip(x->key, is_raw(x->key));
+            bool stays_default = (from.len == 0 || to.len == 0) && str_eqz(from.len ? from : to, "default");
+            if (str_eq(from, to) || stays_default || settings_find(&out->new, name))
+                continue;
+            settings_put(a, &out->old, name, str_eqz(from, WORD_KEEP) ? STR_LIT("(other)") : from);
+            settings_put(a, &out->new, name, str_eqz(to, WORD_KEEP) ? STR_LIT("(other)") : to);
+        }
+}
+
 struct kv_table words_of_plan(const struct plan *p)
 {
     struct arena *a = &p->planner->client->arena;

@@ -63,6 +63,14 @@ struct kv_table words_write(struct arena *a, enum plan_kind kind, const struct k
 /* Returns the words for what all holders have, with WORD_KEEP where they differ. */
 struct kv_table words_of_plan(const struct plan *p);
 
+/* By the names of words and attributes; an empty value is the default. */
+struct word_changes {
+    struct kv_table old, new;
+};
+/* Adds the words in which the settings differ, unless `out` has them. now NULL: it does not exist yet. */
+void words_compare(struct arena *a, enum plan_kind kind, const struct kv_table *now, const struct kv_table *then,
+                   struct word_changes *out);
+
 /* Fails if no topic or group can have this name. */
 int words_check_name(struct str name, struct err *err);
 

@@ -11,6 +11,20 @@ static struct str kept(struct str after, struct str before)
     return str_blank(after) ? before : after;
 }
 
+/* Returns the value of a word that is true for this type or status, and is otherwise left out. */
+static struct str true_if(struct str value, const char *text)
+{
+    return str_ieq(value, str_from(text)) ? STR_LIT("true") : STR_NULL;
+}
+
+static void tell_password(struct held *h, struct change *c, struct str password, struct str before)
+{
+    if (str_blank(password))
+        return;
+    change_field(h, c, STR_LIT("password"), before, STR_LIT("the new one"));
+    change_word(h->d, c, STR_LIT("secret"), before, STR_LIT("the new one"));
+}
+
 int tell_user(struct held *h, struct err *err)
 {
     const struct json *body = held_body(h, err);
@@ -23,8 +37,11 @@ int tell_user(struct held *h, struct err *err)
         return err_set(err, is_new ? EEXIST : ENOENT, "%s has %s user %.*s", h->address, is_new ? "already a" : "no",
                        STR_ARG(after.username));
     struct change *c = change_add(h, is_new ? "create" : "change", "user", after.username);
-    if (!str_blank(after.password))
-        change_field(h, c, STR_LIT("password"), is_new ? STR_NULL : STR_LIT("the old one"), STR_LIT("the new one"));
+    tell_password(h, c, after.password, is_new ? STR_NULL : STR_LIT("the old one"));
+    change_word(h->d, c, STR_LIT("super"), true_if(before.type, "Super"),
+                true_if(kept(after.type, before.type), "Super"));
+    change_word(h->d, c, STR_LIT("paused"), true_if(before.status, "disable"),
+                true_if(kept(after.status, before.status), "disable"));
     change_field(h, c, STR_LIT("userType"), before.type, kept(after.type, is_new ? STR_LIT("Normal") : before.type));
     change_field(h, c, STR_LIT("userStatus"), before.status,
                  kept(after.status, is_new ? STR_LIT("enable") : before.status));
@@ -40,8 +57,8 @@ int tell_secret(struct held *h, struct err *err)
         return -1;
     snprintf(hours, sizeof hours, "%lld hours", (long long)(rq.keep_ms / 3600000));
     struct change *c = change_add(h, "change", "user", rq.username);
-    if (!str_blank(json_str(body, "password")))
-        change_field(h, c, STR_LIT("password"), STR_LIT("the old one"), STR_LIT("the new one"));
+    tell_password(h, c, json_str(body, "password"), STR_LIT("the old one"));
+    change_word(h->d, c, STR_LIT("keep-old"), STR_NULL, str_from(hours));
     change_field(h, c, STR_LIT("old passwords count for"), STR_NULL, str_from(hours));
     return 0;
 }
@@ -53,8 +70,11 @@ int tell_delete_user(struct held *h, struct err *err)
     bool found;
     if (held_header(h, &user_req_schema, &rq, err) || rmq_user(h->client, h->address, rq.username, &user, &found, err))
         return -1;
-    if (found)
-        change_field(h, change_add(h, "delete", "user", rq.username), STR_LIT("userType"), user.type, STR_NULL);
+    if (!found)
+        return 0;
+    struct change *c = change_add(h, "delete", "user", rq.username);
+    change_field(h, c, STR_LIT("userType"), user.type, STR_NULL);
+    change_word(h->d, c, STR_LIT("super"), true_if(user.type, "Super"), STR_NULL);
     return 0;
 }
 

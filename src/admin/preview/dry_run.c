@@ -31,6 +31,7 @@ struct change *change_add(struct held *h, const char *verb, const char *kind, st
                          .name = keep(d, name),
                          .times = 1};
     c->fields_end = &c->fields;
+    c->words_end = &c->words;
     if (d->last)
         d->last->next = c;
     else
@@ -44,14 +45,26 @@ static bool same(struct str a, struct str b)
     return str_is_null(a) == str_is_null(b) && str_eq(a, b);
 }
 
-void change_field(struct held *h, struct change *c, struct str name, struct str before, struct str after)
+/* Returns the new end of the list. */
+static struct change_field **append(struct dry_run *d, struct change_field **end, struct str name, struct str before,
+                                    struct str after)
 {
     if (same(before, after))
-        return;
-    struct change_field *f = need(arena_alloc(&h->d->arena, sizeof *f));
-    *f = (struct change_field){NULL, keep(h->d, name), keep(h->d, before), keep(h->d, after)};
-    *c->fields_end = f;
-    c->fields_end = &f->next;
+        return end;
+    *end = need(arena_alloc(&d->arena, sizeof **end));
+    **end = (struct change_field){NULL, keep(d, name), keep(d, before), keep(d, after)};
+    return &(*end)->next;
+}
+
+void change_field(struct held *h, struct change *c, struct str name, struct str before, struct str after)
+{
+    c->fields_end = append(h->d, c->fields_end, name, before, after);
+}
+
+void change_word(struct dry_run *d, struct change *c, struct str name, struct str before, struct str after)
+{
+    c->words_end = append(d, c->words_end, name, before, after);
+    c->has_words = true;
 }
 
 void change_number(struct held *h, struct change *c, const char *name, int64_t before, int64_t after)
@@ -173,7 +186,7 @@ static void write_value(struct buf *out, struct str value)
         safe_text(out, value, "");
 }
 
-static void write_change(const struct change *c, struct buf *out)
+static void write_change(const struct change *c, const struct change_field *fields, struct buf *out)
 {
     size_t width = 0;
     buf_printf(out, "%.*s: %.*s %.*s%s", STR_ARG(c->server), STR_ARG(c->verb), STR_ARG(c->kind),
@@ -182,9 +195,9 @@ static void write_change(const struct change *c, struct buf *out)
     if (c->times > 1)
         buf_printf(out, ", %zu times", c->times);
     buf_add_lit(out, "\n");
-    for (const struct change_field *f = c->fields; f; f = f->next)
+    for (const struct change_field *f = fields; f; f = f->next)
         width = f->name.len > width ? f->name.len : width;
-    for (const struct change_field *f = c->fields; f; f = f->next) {
+    for (const struct change_field *f = fields; f; f = f->next) {
         buf_add_lit(out, "    ");
         safe_text(out, f->name, "");
         buf_printf(out, "%*s  ", (int)(width - f->name.len), "");
@@ -203,7 +216,7 @@ void dry_run_write(const struct dry_run *d, bool json, struct str summary, struc
     }
     const struct change *first = next_real(d->first);
     for (const struct change *c = first; c; c = next_real(c->next))
-        write_change(c, out);
+        write_change(c, d->in_words && c->has_words ? c->words : c->fields, out);
     if (summary.len)
         buf_add_lit(out, "The real command would print:\n");
     else if (d->lacks_result)

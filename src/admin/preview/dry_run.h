@@ -18,12 +18,15 @@ struct change {
     struct change *next;
     struct str server, verb, kind, name; /* for example "127.0.0.1:10911", "change", "topic", "orders" */
     struct change_field *fields, **fields_end;
+    struct change_field *words, **words_end; /* the same effect in the words of "crocket apply", if has_words */
+    bool has_words;
     size_t times; /* number of equal changes in a row, such as sent messages */
 };
 
 struct dry_run {
     struct arena arena;
     struct change *first, *last;
+    bool in_words;     /* the text shows the words of a change that has them; JSON keeps the fields */
     bool held;         /* at least one request was not sent */
     bool lacks_result; /* the response to one of them would have a result that only its server can tell */
     bool ended;        /* the command was stopped, because the next step depends on a request that was not sent */
@@ -50,6 +53,8 @@ struct held {
 struct change *change_add(struct held *h, const char *verb, const char *kind, struct str name);
 /* Adds a field to the change, unless both values are equal. */
 void change_field(struct held *h, struct change *c, struct str name, struct str before, struct str after);
+/* The same for its words. */
+void change_word(struct dry_run *d, struct change *c, struct str name, struct str before, struct str after);
 /* Adds a number to the change, unless both values are equal. -1: there is no value. */
 void change_number(struct held *h, struct change *c, const char *name, int64_t before, int64_t after);
 

@@ -8,6 +8,7 @@
 #include "client/admin/offset.h"
 #include "client/admin/overview.h"
 #include "client/admin/topic.h"
+#include "model/json_fields.h"
 #include "model/topic_retention.h"
 
 enum { QUEUES_SHOWN = 32, LOSS = AS_COUNT | IS_RARE | IS_BAD };
@@ -18,22 +19,15 @@ static const char *access_text(int32_t perm)
     return texts[(perm & TOPIC_PERM_READ ? 2 : 0) + (perm & TOPIC_PERM_WRITE ? 1 : 0)];
 }
 
-/* Prints attributes as "a=b, c=d", or as an object in JSON. */
-static void attributes_cell(struct output *o, const struct topic_config *t)
+/* The text has them among the settings, by their words. */
+static struct cell attributes_cell(struct view *v, const struct topic_config *t)
 {
-    struct buf text = {0}, json = {0};
+    struct buf json = {0};
     struct jw w = jw_to(&json);
     jw_begin_object(&w);
-    for (size_t i = 0; i < t->attribute_count; i++) {
-        const struct kv_pair *a = &t->attributes[i];
-        buf_printf(&text, "%s%.*s=%.*s", i ? ", " : "", STR_ARG(a->key), STR_ARG(a->value));
-        jw_key(&w, a->key);
-        jw_str(&w, a->value);
-    }
+    body_write_pairs(&w, t->attributes, t->attribute_count);
     jw_end_object(&w);
-    output_cells(o, CELL_JSON(buf_str(o->json ? &json : &text)));
-    buf_free(&text);
-    buf_free(&json);
+    return CELL_JSON(need_str(buf_keep(&json, &v->client.arena)));
 }
 
 /* Returns "6 queues: 3 on broker-a, 3 on broker-b", for an ordered topic that has moved. */
@@ -71,7 +65,7 @@ static int print_configuration(struct view *v, const struct rmq_brokers *brokers
                                             {"#Access", "access", -11},
                                             {NULL, "perm", 0},
                                             {NULL, "order", 0},
-                                            {"#Attributes", "attributes", -30, 0, NOT_IN_TERMINAL}};
+                                            {NULL, "attributes", 0}};
     struct rmq_topic_overview all;
     struct topic_config t;
     output_table(&v->out, "brokers", columns, 8);
@@ -80,8 +74,7 @@ static int print_configuration(struct view *v, const struct rmq_brokers *brokers
         if (rmq_topic_config(&v->client, b->address, v->name, &t, err))
             return -1;
         output_cells(&v->out, CELL(b->name), CELL(b->address), CELL(t.read_queue_nums), CELL(t.write_queue_nums),
-                     CELL(access_text(t.perm)), CELL(t.perm), CELL_BOOL(t.order));
-        attributes_cell(&v->out, &t);
+                     CELL(access_text(t.perm)), CELL(t.perm), CELL_BOOL(t.order), attributes_cell(v, &t));
     }
     output_table_end(&v->out);
     if (!v->out.json)

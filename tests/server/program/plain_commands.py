@@ -38,6 +38,12 @@ def result(command):
     return printed(command)["result"]
 
 
+def previewed(command):
+    """Returns the settings that the dry run lists for the first server."""
+    first = re.match(r".*\n((?:    .*\n)*)", crocket(f"{command} --dry-run").stdout)[1]
+    return dict(line.split(maxsplit=1) for line in first.splitlines())
+
+
 def works(command, **more):
     return crocket(command, check=False, **more).returncode == 0
 
@@ -85,12 +91,15 @@ def consumed(group, count, **more):
 def topics(brokers):
     key_hash = {"key.hash": "java"}
     create = "create topic orders --queues 4 --retention 30d --ordered"
-    assert "reserve.time" in crocket(f"{create} --dry-run").stdout
+    assert previewed(create) == {"queues": "(none) -> 4", "retention": "(none) -> 30d", "ordered": "(none) -> true", "key-hash": "(none) -> java"}
+    assert {"writeQueueNums", "attributes.reserve.time"} <= {field["name"] for field in printed(f"{create} --dry-run")["changes"][0]["fields"]}
     expect_topic("orders")
     assert crocket(create).stdout == "created topic orders\n"
     await_routes("orders", brokers)
     assert result(create) == result("create topic orders") == "unchanged"
-    refused("create topic orders --retention 7d", 1, "720 -> 168")
+    refused("create topic orders --retention 7d", 1, "(retention: 30d -> 7d)")
+    refused("create topic orders --queues 9 --retention 720h", 1, "(queues: 4 -> 9)")
+    refused("create topic orders --compact", 1, "another kind (compact: default -> true)")
     expect_topic("orders", 4, 4, True, 6, key_hash | {"reserve.time": "720"})
     assert crocket("admin updateOrderConf -t orders -m get").stdout.count(":4") == brokers
     crocket("admin updateOrderConf -t orders -m delete")  # as after a creation that has failed halfway
@@ -107,7 +116,8 @@ def topics(brokers):
     expect_topic("orders", 4, 4, True, 6, key_hash | {"reserve.time": "720"})
     assert result("set topic orders --retention 90m --type fifo") == "changed"
     expect_topic("orders", 4, 4, True, 6, key_hash | {"expire.after": "5400", "message.type": "FIFO"})
-    assert "no message stays behind" in crocket("set topic orders --queues 2 --retention 1w --unordered").stdout
+    said = crocket("set topic orders --queues 2 --retention 1w --unordered").stdout
+    assert "\nqueues: 4 -> 2\nretention: 90m -> 7d\nordered: true -> default\n" in said and "no message stays behind" in said, said
     expect_topic("orders", 4, 2, False, 6, key_hash | {"reserve.time": "168", "message.type": "FIFO"})
     crocket("set topic orders --retention default --attribute message.type=default")
     assert result("set topic orders --retention default") == "unchanged"
@@ -116,6 +126,7 @@ def topics(brokers):
     crocket("create topic prices --compact --attribute reserve.time=2d")
     expect_topic("prices", 8, 8, False, 6, {"cleanup.policy": "COMPACTION", "reserve.time": "48"})
 
+    assert previewed("pause topic orders") == {"paused": "default -> true"}
     assert "next fetch its route" in crocket("pause topic orders").stdout
     assert "is paused" in crocket("create topic orders").stdout
     await_routes("orders", brokers, perm=4)
@@ -128,10 +139,10 @@ def topics(brokers):
 
 def groups():
     create = "create group billing --rate 100/s --retries 5 --retry-delays 1s,20s"
-    crocket(f"{create} --dry-run")
+    assert previewed(create) == {"rate": "(none) -> 100/s", "retries": "(none) -> 5", "retry-delays": "(none) -> 1s,20s"}
     expect_group("billing")
     assert [result(create), result(create), result("create group billing --rate 100")] == ["created", "unchanged", "unchanged"]
-    refused("create group billing --retries 6", 1, "crocket set group billing")
+    refused("create group billing --retries 6", 1, "(retries: 5 -> 6). To do that: crocket set group billing")
     assert result("pause group billing") == "paused"
     assert "is paused" in crocket(create).stdout
     assert re.search(r"^billing .* 100/s +true ", crocket("groups").stdout, re.M)
@@ -205,6 +216,7 @@ def users():
     assert works("send prices -m yes --key k", env=third)
     crocket(f"admin updateUser {CLUSTER} -u shop -t Normal")
     assert not works("send prices -m no --key k", env=third)
+    assert previewed("pause user shop") == {"paused": "(none) -> true"}
     crocket("pause user shop")
     assert not works("send orders -m no", env=third)
     refused(create, 1, "crocket resume user shop")
@@ -518,7 +530,7 @@ def brokers_differ():
     said = crocket("set topic both --key-hash default").stderr
     assert "orderMessageEnable" in said and "message groups" in said, said
     crocket(f"admin updateTopic -b {B} -t both -a +expire.after=60")
-    refused("create topic both --retention 60s", 1, "expire.after")
+    refused("create topic both --retention 60s", 1, "(retention: default -> 1m)")
     crocket("set topic both --retention 2d")
     expect_topic("both", 8, 8, True, 6, {"reserve.time": "48"})
     a_master_lacks_the_group()

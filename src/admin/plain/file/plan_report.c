@@ -13,24 +13,13 @@ static const struct {
              [RISK_LOSES_MESSAGES] = {"loses-messages", "CAN LOSE MESSAGES"}};
 
 /* A master that lacks it has the settings of a copy, or the defaults. */
-static void find_differences(struct arena *a, const struct plan *p, const struct plan_master *m, struct kv_table *old,
-                             struct kv_table *new)
+static void find_differences(struct arena *a, const struct plan *p, const struct plan_master *m, struct word_changes *c)
 {
-    const struct kv_table before = p->holders ? words_write(a, p->kind, &m->now) : (struct kv_table){0};
-    const struct kv_table after = words_write(a, p->kind, &m->then), *sides[] = {&after, &before};
-    for (size_t i = 0; i < 2; i++)
-        SETTINGS_EACH(x, sides[i]) {
-            const struct str from = kv_table_get(&before, x->key), to = kv_table_get(&after, x->key);
-            const struct str name = str_skip(x->key, *x->key.ptr == WORD_RAW);
-            bool stays_default = (from.len == 0 || to.len == 0) && str_eqz(from.len ? from : to, "default");
-            if (str_eq(from, to) || stays_default || settings_find(new, name))
-                continue;
-            settings_put(a, old, name, str_eqz(from, WORD_KEEP) ? STR_LIT("(other)") : from);
-            settings_put(a, new, name, str_eqz(to, WORD_KEEP) ? STR_LIT("(other)") : to);
-        }
+    words_compare(a, p->kind, p->holders ? &m->now : NULL, &m->then, c);
     if (m->has && !p->hides_secret && !str_eq(SETTING(&m->now, SET_SECRET), SETTING(&m->then, SET_SECRET))) {
-        settings_put(a, old, STR_LIT("secret"), str_from(SETTING(&m->now, SET_SECRET).len ? "(old)" : "(not shown)"));
-        settings_put(a, new, STR_LIT("secret"), STR_LIT("(new)"));
+        settings_put(a, &c->old, STR_LIT("secret"),
+                     str_from(SETTING(&m->now, SET_SECRET).len ? "(old)" : "(not shown)"));
+        settings_put(a, &c->new, STR_LIT("secret"), STR_LIT("(new)"));
     }
 }
 
@@ -46,13 +35,13 @@ static void add_line(struct buf *out, const char *fmt, ...)
 /* Writes a plan both as text and as JSON. */
 static void describe(struct arena *a, const struct plan *p, struct buf *text, struct jw *w)
 {
-    struct kv_table old = {0}, new = {0};
+    struct word_changes c = {0};
     const char *none = p->kind == PLAN_USER ? "none" : "default";
     PLAN_EACH(m, p)
         if (m->is_target && p->action != PLAN_DELETE)
-            find_differences(a, p, m, &old, &new);
+            find_differences(a, p, m, &c);
     for (const struct plan_start *s = p->starts; s; s = s->next)
-        settings_put(a, &new, WORD_TEXT(a, "start in %s", s->topic), str_from(s->text));
+        settings_put(a, &c.new, WORD_TEXT(a, "start in %s", s->topic), str_from(s->text));
     add_line(text, "%s %s %s (%s)\n", actions[p->action], plan_kind_names[p->kind], p->name,
              p->risk == RISK_NONE && p->warnings ? "with warnings" : risks[p->risk].text);
     jw_members(w, JW("action", actions[p->action]), JW("kind", plan_kind_names[p->kind]), JW("name", p->name),
@@ -62,8 +51,8 @@ static void describe(struct arena *a, const struct plan *p, struct buf *text, st
     if (p->holders && p->added)
         add_line(text, "    %zu of %zu brokers lack it\n", p->added, p->planner->masters.count);
     jw_karray(w, "settings");
-    SETTINGS_EACH(s, &new) {
-        const struct str from = kv_table_get(&old, s->key);
+    SETTINGS_EACH(s, &c.new) {
+        const struct str from = kv_table_get(&c.old, s->key);
         add_line(text, "    %.*s: %.*s%s%.*s\n", STR_ARG(s->key),
                  STR_ARG(from.len || !p->holders ? from : str_from(none)), p->holders ? " -> " : "",
                  STR_ARG(s->value.len ? s->value : str_from(none)));

@@ -228,7 +228,7 @@ static int judge_attributes(struct plan *p, struct err *err)
                            STR_ARG(at->broker.name));
     if (SETTING(&p->wanted, RESERVE_TIME).len && topic_floor_obstacle(&t) &&
         !str_eq(SETTING(&m->now, RESERVE_TIME), SETTING(&m->then, RESERVE_TIME)))
-        plan_warn(p, RISK_NONE, "the " RESERVE_TIME " of topic %s counts only for tiered storage: %s", p->name,
+        plan_warn(p, RISK_NONE, "the retention of topic %s counts only for tiered storage: %s", p->name,
                   topic_floor_obstacle(&t));
     return plan_check_as_broker(p, &topic_attribute_rules, topic_name_max(str_from(p->name)), err);
 }
