@@ -3,10 +3,8 @@
 
 #include "admin/group/dead_letter_command.h"
 #include "admin/print/time_text.h"
-#include "client/admin/group.h"
+#include "client/admin/overview.h"
 #include "model/rate.h"
-
-#include <errno.h>
 
 enum { REASONS_SHOWN = 20 };
 
@@ -77,16 +75,7 @@ static void print_reasons(struct output *o, const struct dead_result *r)
 static int check_exists(struct rmq_client *c, struct str group, struct err *err)
 {
     struct rmq_brokers masters;
-    if (rmq_masters(c, NULL, &masters, err))
-        return -1;
-    for (size_t i = 0; i < masters.count; i++) {
-        const struct group_config *found = NULL;
-        if (rmq_find_own_group(c, masters.items[i].address, group, &found, err))
-            return -1;
-        if (found)
-            return 0;
-    }
-    return err_set(err, ENOENT, "there is no group %.*s", STR_ARG(group));
+    return rmq_masters(c, NULL, &masters, err) || rmq_any_group(c, masters, group, err) == NULL ? -1 : 0;
 }
 
 static int count(struct admin *a, struct err *err)

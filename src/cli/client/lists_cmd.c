@@ -5,9 +5,6 @@
 #include "client/admin/broker.h"
 #include "client/admin/group.h"
 #include "client/admin/overview.h"
-#include "client/admin/topic.h"
-
-#include <stdlib.h>
 
 /* ---- topics ---- */
 
@@ -21,25 +18,23 @@ static struct cell bytes_cell(const struct output *o, int64_t bytes)
 static void print_topic(struct view *v, struct str topic)
 {
     struct output *o = &v->out;
-    struct rmq_client *c = &v->client;
-    struct rmq_brokers brokers = {0};
-    struct rmq_topic_stats s;
-    struct rmq_topic_overview t;
-    bool failed = rmq_topic_brokers(c, topic, &brokers, IGNORED) || rmq_topic_stats(c, &brokers, topic, &s, IGNORED);
-    bool has_settings = rmq_topic_overview(c, &brokers, topic, &t, IGNORED) == 0;
-    if (!failed && t.places.count) /* a queue that has moved is read on several brokers, but counts once */
-        s.count = t.places.count;
+    struct rmq_topic_summary t;
+    const bool failed = rmq_topic_summary(&v->client, topic, &t, IGNORED) != 0;
     if (failed)
-        output_cells(o, CELL(topic), CELL_UNKNOWN(o), CELL_UNKNOWN(o), CELL_UNKNOWN(o));
+        output_cells(o, CELL(topic), CELL_UNKNOWN(o), CELL_UNKNOWN(o));
     else
-        output_cells(o, CELL(topic), CELL(s.count), CELL(s.stored),
-                     CELL(rmq_rate_of(c, &brokers, "TOPIC_PUT_NUMS", topic).today));
-    if (!has_settings)
+        output_cells(o, CELL(topic), CELL(t.queues), CELL(t.stats.stored));
+    if (failed || output_is_terminal(o)) /* a terminal lacks the column, which costs a request to each broker */
+        output_cells(o, CELL_UNKNOWN(o));
+    else
+        output_cells(o, CELL(rmq_rate_of(&v->client, &t.brokers, "TOPIC_PUT_NUMS", topic).today));
+    if (!t.has_settings)
         output_cells(o, CELL_UNKNOWN(o), CELL_UNKNOWN(o), CELL_UNKNOWN(o));
     else
-        output_cells(o, CELL(view_retention(v, &t.config)), CELL_FLAG(o, t.ordered), CELL_FLAG(o, t.paused));
-    output_cells(o, bytes_cell(o, failed ? -1 : s.bytes), bytes_cell(o, failed ? -1 : s.last_hour_bytes),
-                 CELL_MS(failed ? 0 : s.updated_ms));
+        output_cells(o, CELL(view_retention(v, &t.settings.config)), CELL_FLAG(o, t.settings.ordered),
+                     CELL_FLAG(o, t.settings.paused));
+    output_cells(o, bytes_cell(o, failed ? -1 : t.stats.bytes), bytes_cell(o, failed ? -1 : t.stats.last_hour_bytes),
+                 CELL_MS(failed ? 0 : t.stats.updated_ms));
 }
 
 static int print_topics(struct view *v, struct err *err)
@@ -71,38 +66,17 @@ static int print_topics(struct view *v, struct err *err)
 
 /* ---- groups ---- */
 
-static void print_topics_of(struct output *o, struct rmq_client *c, const struct rmq_progress *p)
+static struct cell topics_cell(struct view *v, const struct rmq_group_overview *g)
 {
-    struct buf text = {0}, json = {0};
+    struct buf json = {0};
     struct jw w = jw_to(&json);
-    struct str *topics;
-    size_t n;
-    if (rmq_consumed_topics(c, p, &topics, &n, IGNORED))
-        n = 0;
+    if (!v->out.json)
+        return CELL(need_str(arena_join(&v->client.arena, ", ", g->topics, g->topic_count)));
     jw_begin_array(&w);
-    for (size_t i = 0; i < n; i++) {
-        buf_printf(&text, "%s%.*s", i ? ", " : "", STR_ARG(topics[i]));
-        jw_str(&w, topics[i]);
-    }
+    for (size_t i = 0; i < g->topic_count; i++)
+        jw_str(&w, g->topics[i]);
     jw_end_array(&w);
-    output_cells(o, o->json ? CELL_JSON(need_text(&json)) : CELL(need_text(&text)));
-    buf_free(&text);
-    buf_free(&json);
-}
-
-/* As the first master that answers has them, sorted by name: "crocket group" reports masters that differ. */
-static struct group_config_wrapper read_groups(struct rmq_client *c)
-{
-    struct rmq_brokers masters;
-    struct group_config_wrapper all;
-    if (rmq_masters(c, NULL, &masters, IGNORED))
-        masters.count = 0;
-    for (size_t i = 0; i < masters.count; i++)
-        if (rmq_group_configs(c, masters.items[i].address, &all, IGNORED) == 0 && all.group_count) {
-            qsort((void *)(uintptr_t)all.groups, all.group_count, sizeof *all.groups, str_order);
-            return all;
-        }
-    return (struct group_config_wrapper){0};
+    return CELL_JSON(need_str(buf_keep(&json, &v->client.arena)));
 }
 
 static int print_groups(struct view *v, struct err *err)
@@ -121,17 +95,15 @@ static int print_groups(struct view *v, struct err *err)
     size_t n;
     if (rmq_user_groups(c, &groups, &n, err))
         return -1;
-    const struct group_config_wrapper all = read_groups(c);
+    const struct group_config_wrapper all = rmq_listed_groups(c); /* "crocket group" reports masters that differ */
     output_table(o, "groups", columns, sizeof columns / sizeof columns[0]);
     for (size_t i = 0; i < n; i++) {
-        const struct group_config *config =
-            all.group_count ? bsearch(&groups[i], all.groups, all.group_count, sizeof *config, str_order) : NULL;
+        const struct group_config *config = rmq_listed_group(&all, groups[i]);
         const struct str rate = config ? view_rate(v, group_attribute(config, STR_LIT("consume.rate"))) : STR_NULL;
         struct rmq_group_overview g;
         bool begun = rmq_group_overview(c, groups[i], &g, IGNORED) == 0;
         output_cells(o, CELL(groups[i]), CELL(g.consumers.clients.count),
-                     begun ? CELL(rmq_progress_lag(&g.progress).messages) : CELL_UNKNOWN(o));
-        print_topics_of(o, c, &g.progress);
+                     begun ? CELL(rmq_progress_lag(&g.progress).messages) : CELL_UNKNOWN(o), topics_cell(v, &g));
         output_cells(o, rate.len ? CELL(rate) : CELL_UNKNOWN(o),
                      config ? CELL_BOOL(!config->consume_enable) : CELL_UNKNOWN(o),
                      begun ? CELL(g.progress.overdue_bytes) : CELL_UNKNOWN(o));

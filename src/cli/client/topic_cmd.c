@@ -7,7 +7,6 @@
 #include "client/admin/connection.h"
 #include "client/admin/offset.h"
 #include "client/admin/overview.h"
-#include "client/admin/topic.h"
 #include "model/json_fields.h"
 #include "model/topic_retention.h"
 
@@ -50,12 +49,6 @@ static const char *places_text(struct view *v, const struct rmq_brokers *brokers
     return kept;
 }
 
-static void write_main_settings(struct view *v, const struct rmq_topic_overview *t)
-{
-    jw_members(&v->out.w, JW("retention", view_retention(v, &t->config)), JW_BOOL("ordered", t->ordered),
-               JW_BOOL("paused", t->paused));
-}
-
 static int print_configuration(struct view *v, const struct rmq_brokers *brokers, struct err *err)
 {
     static const struct column columns[] = {{"#Broker Name", "brokerName", -24, 0, "Broker"},
@@ -66,7 +59,6 @@ static int print_configuration(struct view *v, const struct rmq_brokers *brokers
                                             {NULL, "perm", 0},
                                             {NULL, "order", 0},
                                             {NULL, "attributes", 0}};
-    struct rmq_topic_overview all;
     struct topic_config t;
     output_table(&v->out, "brokers", columns, 8);
     for (size_t i = 0; i < brokers->count; i++) {
@@ -76,13 +68,7 @@ static int print_configuration(struct view *v, const struct rmq_brokers *brokers
         output_cells(&v->out, CELL(b->name), CELL(b->address), CELL(t.read_queue_nums), CELL(t.write_queue_nums),
                      CELL(access_text(t.perm)), CELL(t.perm), CELL_BOOL(t.order), attributes_cell(v, &t));
     }
-    output_table_end(&v->out);
-    if (!v->out.json)
-        return 0;
-    if (rmq_topic_overview(&v->client, brokers, v->name, &all, err))
-        return -1;
-    write_main_settings(v, &all);
-    return 0;
+    return output_table_end(&v->out);
 }
 
 static void print_queues(struct view *v, const struct rmq_topic_stats *stats)
@@ -197,38 +183,36 @@ static void show_summary(struct view *v, const struct rmq_brokers *brokers, cons
 }
 
 /* The text has the most wanted parts first. */
-static int show_topic(struct view *v, const struct rmq_brokers *brokers, struct err *err)
+static int show_topic(struct view *v, const struct rmq_topic_summary *t, struct err *err)
 {
-    struct rmq_topic_stats stats;
-    struct rmq_topic_overview all;
-    if (rmq_topic_stats(&v->client, brokers, v->name, &stats, err))
-        return -1;
-    show_summary(v, brokers, &stats);
-    if (rmq_topic_overview(&v->client, brokers, v->name, &all, IGNORED) == 0 && all.places.count)
-        terminal_print_field("moved", "%s", places_text(v, brokers, &all.places));
-    const struct view_master *m = view_brokers(v, PLAN_TOPIC, *brokers, err);
+    show_summary(v, &t->brokers, &t->stats);
+    if (t->settings.places.count)
+        terminal_print_field("moved", "%s", places_text(v, &t->brokers, &t->settings.places));
+    const struct view_master *m = view_brokers(v, PLAN_TOPIC, t->brokers, err);
     if (m)
         view_show_settings(v, PLAN_TOPIC, &m->words);
     if (print_consumers(v, err))
         return -1;
-    print_queues(v, &stats);
+    print_queues(v, &t->stats);
     output_text(&v->out, "\n");
-    return print_configuration(v, brokers, err);
+    return print_configuration(v, &t->brokers, err);
 }
 
 static int print_topic(struct view *v, struct err *err)
 {
-    struct rmq_brokers brokers;
-    struct rmq_topic_stats stats;
-    if (rmq_topic_brokers(&v->client, v->name, &brokers, err))
+    struct rmq_topic_summary t;
+    if (rmq_topic_summary(&v->client, v->name, &t, err))
         return -1;
     if (!v->out.json)
-        return show_topic(v, &brokers, err);
-    if (print_configuration(v, &brokers, err) || rmq_topic_stats(&v->client, &brokers, v->name, &stats, err))
+        return show_topic(v, &t, err);
+    if (print_configuration(v, &t.brokers, err))
         return -1;
-    print_queues(v, &stats);
-    write_size(&v->out.w, &stats);
-    write_load(v, &brokers);
+    if (t.has_settings)
+        jw_members(&v->out.w, JW("retention", view_retention(v, &t.settings.config)),
+                   JW_BOOL("ordered", t.settings.ordered), JW_BOOL("paused", t.settings.paused));
+    print_queues(v, &t.stats);
+    write_size(&v->out.w, &t.stats);
+    write_load(v, &t.brokers);
     return print_consumers(v, err);
 }
 

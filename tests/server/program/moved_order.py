@@ -1,11 +1,13 @@
 """An ordered topic that has moved keeps its order after a reset, and the commands show it as healthy."""
 
+import json
+import os
 import time
 
-from harness.brokers import start_broker, start_name_server
+from harness.brokers import start_broker
 from harness.machines import until
 from harness.protocols.remoting import Remoting
-from harness.servers import NAMES, START_S, crocket, exits, printed, says, screen
+from harness.servers import NAMES, START_S, crocket, exits, page, printed, says, screen, servers
 
 BODIES = [str(number) for number in range(8)]
 client = Remoting(NAMES)
@@ -20,7 +22,8 @@ def read(count):
     return got
 
 
-start_name_server()
+os.environ["NAMESRV_ADDR"] = NAMES
+servers.start("names", "namesrv --data names --console-port 8080")
 start_broker("b", "b")
 crocket("create topic rows --ordered --queues 1")
 crocket("create topic wide --ordered --queues 2")
@@ -44,6 +47,8 @@ assert "differ" not in shown, shown
 says(r"^ *queues +2$", lambda: shown)
 says("2 queues: 1 on a, 1 on b", lambda: shown)
 assert {topic["topic"]: topic["queueCount"] for topic in printed("topics")["topics"]} == dict(rows=1, wide=2)
+listed = json.loads(page("127.0.0.1:8080/api/topics?sort=-queues")().partition("\n#")[0])["items"]
+assert [(topic["name"], topic["queues"]) for topic in listed] == [("wide", 2), ("rows", 1)], listed
 exported = crocket("export topics")
 assert exported.stderr == "" and "queues: 2" in exported.stdout, exported
 exits(0, "^0 changed", "apply -f -", input=exported.stdout)

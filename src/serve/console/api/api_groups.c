@@ -109,36 +109,22 @@ void api_write_progress(struct jw *w, const struct rmq_progress *p)
         jw_ki64(w, "overdueBytes", p->overdue_bytes);
 }
 
-static void write_topics(struct api *a, const struct rmq_progress *p)
-{
-    struct str *topics;
-    size_t n;
-    if (rmq_consumed_topics(a->client, p, &topics, &n, IGNORED) == 0)
-        body_write_texts(&a->out, "topics", topics, n);
-}
-
 /* What the items of the list share. */
 struct group_settings {
     struct group_config_wrapper all; /* of one master, sorted by name */
     bool nests_lanes;
 };
 
-static const struct group_config *config_of(const struct group_settings *s, struct str group)
-{
-    return s->all.group_count ? bsearch(&group, s->all.groups, s->all.group_count, sizeof *s->all.groups, str_order)
-                              : NULL;
-}
-
 static struct str attribute_of(const struct group_settings *s, struct str group, const char *name)
 {
-    const struct group_config *g = config_of(s, group);
+    const struct group_config *g = rmq_listed_group(&s->all, group);
     return g ? group_attribute(g, str_from(name)) : STR_NULL;
 }
 
 static void write_members(struct api *a, const struct group_settings *s, struct str name)
 {
     struct jw *w = &a->out;
-    const struct group_config *config = config_of(s, name);
+    const struct group_config *config = rmq_listed_group(&s->all, name);
     struct rmq_group_overview g;
     struct err err;
     bool begun = rmq_group_overview(a->client, name, &g, &err) == 0;
@@ -151,7 +137,7 @@ static void write_members(struct api *a, const struct group_settings *s, struct 
         api_write_progress(w, &g.progress);
     else
         jw_kstr(w, "note", api_error(a, &err));
-    write_topics(a, &g.progress);
+    body_write_texts(w, "topics", g.topics, g.topic_count);
 }
 
 static void write_group(struct api *a, const struct api_item *item)
@@ -173,19 +159,6 @@ static void write_group(struct api *a, const struct api_item *item)
     jw_end_object(&a->out);
 }
 
-static void read_settings(struct api *a, struct group_settings *s)
-{
-    struct rmq_brokers masters;
-    struct group_config_wrapper all;
-    if (rmq_masters(a->client, NULL, &masters, IGNORED))
-        return;
-    for (size_t i = 0; i < masters.count && s->all.group_count == 0; i++)
-        if (rmq_group_configs(a->client, masters.items[i].address, &all, IGNORED) == 0)
-            s->all = all;
-    if (s->all.group_count) /* the array is in the client's arena */
-        qsort((void *)(uintptr_t)s->all.groups, s->all.group_count, sizeof *s->all.groups, str_order);
-}
-
 /* Returns the item under which a lane is listed; NULL: the group has its own. */
 static struct api_item *base_of(const struct group_settings *s, struct api_item *items, size_t n, struct str group)
 {
@@ -201,7 +174,7 @@ int api_groups(struct api *a)
     size_t n, kept = 0;
     if (all_groups(a, &groups, &n))
         return -1;
-    read_settings(a, &s);
+    s.all = rmq_listed_groups(a->client);
     for (size_t i = 0; i < n; i++) {
         struct api_item *base = base_of(&s, groups, n, groups[i].name);
         if (base)

@@ -1,23 +1,8 @@
 /* The settings of a consumer group: its attributes, its retry policy and its lanes. */
 #include "client/admin/group.h"
 #include "client/admin/lanes.h"
+#include "client/admin/overview.h"
 #include "serve/console/api/api.h"
-
-#include <errno.h>
-
-/* Returns the group as the first master has it; NULL with a->err, ENOENT if none has it. */
-static const struct group_config *find_any(struct api *a, struct str name, struct rmq_brokers *masters)
-{
-    const struct group_config *g = NULL;
-    struct err err;
-    if (str_is_null(name) || rmq_masters(a->client, NULL, masters, &a->err))
-        return NULL;
-    err_set(&a->err, ENOENT, "there is no group %.*s", STR_ARG(name));
-    for (size_t i = 0; g == NULL && i < masters->count; i++)
-        if (rmq_find_own_group(a->client, masters->items[i].address, name, &g, &err))
-            a->err = err;
-    return g;
-}
 
 /* Writes the lanes of a group on one broker, or the group itself if it is one. */
 static void write_lanes(struct api *a, const struct rmq_broker *b, struct str group)
@@ -42,8 +27,11 @@ static void write_lanes(struct api *a, const struct rmq_broker *b, struct str gr
 
 int api_group_settings(struct api *a)
 {
+    const struct str name = api_needed(a, "name");
     struct rmq_brokers masters;
-    const struct group_config *g = find_any(a, api_needed(a, "name"), &masters);
+    if (str_is_null(name) || rmq_masters(a->client, NULL, &masters, &a->err))
+        return -1;
+    const struct group_config *g = rmq_any_group(a->client, masters, name, &a->err);
     if (g == NULL)
         return -1;
     jw_members(&a->out, JW_BOOL("paused", !g->consume_enable), JW_BOOL("ordered", g->consume_orderly));

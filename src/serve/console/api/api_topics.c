@@ -1,7 +1,6 @@
 /* The list of topics, and a topic with its routes, queues and groups. */
 #include "client/admin/broker.h"
 #include "client/admin/overview.h"
-#include "client/admin/topic.h"
 #include "message/topic_names.h"
 #include "model/retention.h"
 #include "serve/console/api/api.h"
@@ -40,7 +39,7 @@ static void write_retention(struct jw *w, const struct topic_config *c, const st
 
 /* ---- list of topics ---- */
 
-/* Adds up the queues of each topic on all brokers. */
+/* Adds up the queues of each topic on all brokers, as rmq_topic_summary counts them, with one request to each. */
 static void add_queues(struct api *a, struct api_item *items, size_t n)
 {
     struct rmq_brokers masters;
@@ -52,8 +51,9 @@ static void add_queues(struct api *a, struct api_item *items, size_t n)
             continue; /* queues on the other brokers are still counted */
         for (size_t j = 0; j < topics.topic_count; j++) {
             struct api_item *item = bsearch(&topics.topics[j].name, items, n, sizeof *items, str_order);
+            const struct queue_places places = rmq_topic_places(a->client, &topics.topics[j]);
             if (item)
-                item->by += topics.topics[j].read_queue_nums;
+                item->by = places.count ? (int64_t)places.count : item->by + topics.topics[j].read_queue_nums;
         }
     }
 }
@@ -80,31 +80,25 @@ static void write_size(struct jw *w, const struct rmq_topic_stats *s)
         jw_ki64(w, "bytesLastHour", s->last_hour_bytes);
 }
 
-static void write_stats(struct jw *w, const struct rmq_topic_stats *s)
-{
-    jw_members(w, JW("queues", s->count), JW("messages", s->stored), JW_DOUBLE("in", s->put_tps),
-               JW("updated", s->updated_ms));
-    write_size(w, s);
-}
-
 static void write_topic(struct api *a, const struct api_item *item)
 {
     struct jw *w = &a->out;
-    struct rmq_brokers brokers = {0};
-    struct rmq_topic_overview t;
-    struct rmq_topic_stats s;
+    struct rmq_topic_summary t;
+    const struct topic_config *config = &t.settings.config;
     struct err err;
     jw_begin_object(w);
     jw_kstr(w, "name", item->name);
-    if (rmq_topic_brokers(a->client, item->name, &brokers, &err) ||
-        rmq_topic_stats(a->client, &brokers, item->name, &s, &err))
+    if (rmq_topic_summary(a->client, item->name, &t, &err)) {
         jw_kstr(w, "error", api_error(a, &err));
-    else
-        write_stats(w, &s);
-    if (rmq_topic_overview(a->client, &brokers, item->name, &t, &err) == 0) {
-        jw_members(w, JW("perm", t.config.perm), JW("type", topic_attribute_get(&t.config, STR_LIT("message.type"))),
-                   JW_BOOL("paused", t.paused), JW_BOOL("ordered", t.ordered));
-        write_retention(w, &t.config, item->shared);
+    } else {
+        jw_members(w, JW("queues", t.queues), JW("messages", t.stats.stored), JW_DOUBLE("in", t.stats.put_tps),
+                   JW("updated", t.stats.updated_ms));
+        write_size(w, &t.stats);
+    }
+    if (t.has_settings) {
+        jw_members(w, JW("perm", config->perm), JW("type", topic_attribute_get(config, STR_LIT("message.type"))),
+                   JW_BOOL("paused", t.settings.paused), JW_BOOL("ordered", t.settings.ordered));
+        write_retention(w, config, item->shared);
     }
     jw_end_object(w);
 }
