@@ -550,9 +550,41 @@ static void reports_while_heartbeats_come_without_a_pause(void **state)
 static int start_with_slow_rebuild(void **state)
 {
     peers = peers_new(1000);
+    bare_start((const char *const[]){"rebuildInBackgroundFrom", "1", "rebuildMaxBytesPerSecond", "1", NULL});
+    return 0;
+}
+
+static int start_under_controllers_with_slow_rebuild(void **state)
+{
+    peers = peers_new(1000);
     bare_start((const char *const[]){"enableControllerMode", "true", "rebuildInBackgroundFrom", "1",
                                      "rebuildMaxBytesPerSecond", "1", NULL});
     return 0;
+}
+
+/* Stores messages, and opens the broker again as a replica without its queues. Returns the end of the log. */
+static int64_t lose_queues(void)
+{
+    char body[4000] = "", path[300];
+    memset(body, 'm', sizeof body - 1);
+    for (int i = 0; i < 50; i++)
+        bare_put(bare_topic("T"), body, "");
+    int64_t end = store_log_end(bare.b->store);
+    store_confirm(bare.b->store, end);
+    bare_close();
+    snprintf(path, sizeof path, "%s/consumequeue", bare.dir.path);
+    assert_int_equal(fs_remove_tree(fs_real(), path), 0);
+    bare.store_conf.brokerRole = ROLE_SLAVE;
+    bare_open();
+    return end;
+}
+
+/* Otherwise its heartbeats would name a false end, and an election would begin an epoch there. */
+static void knows_its_end_when_it_opens_under_controllers(void **state)
+{
+    int64_t end = lose_queues();
+    assert_false(store_rebuilding(bare.b->store));
+    assert_int_equal(store_log_end(bare.b->store), end);
 }
 
 static atomic_int losses;
@@ -567,20 +599,10 @@ static void reports_its_end_only_when_its_queues_are_rebuilt(void **state)
 {
     const struct ha_replica_events events = {
         .begin_at = begin_at, .cut_at = cut_at, .may_follow = may_follow, .lost = count_loss};
-    const struct ha_epoch epochs[] = {{1, 0}};
-    char body[4000] = "", path[300], address[32];
+    char address[32];
+    uint8_t report[8];
     struct err err;
-    memset(body, 'm', sizeof body - 1);
-    assert_int_equal(epochs_add(broker_epochs(bare.b), (struct epoch){1, 0}, &err), 0);
-    for (int i = 0; i < 50; i++)
-        bare_put(bare_topic("T"), body, "");
-    int64_t end = store_log_end(bare.b->store);
-    store_confirm(bare.b->store, end);
-    bare_close();
-    snprintf(path, sizeof path, "%s/consumequeue", bare.dir.path);
-    assert_int_equal(fs_remove_tree(fs_real(), path), 0);
-    bare.store_conf.brokerRole = ROLE_SLAVE;
-    bare_open();
+    int64_t end = lose_queues();
     assert_true(store_rebuilding(bare.b->store));
 
     int listener = listen_here(address);
@@ -590,8 +612,10 @@ static void reports_its_end_only_when_its_queues_are_rebuilt(void **state)
     assert_int_equal(atomic_load(&losses), 0);
 
     assert_int_equal(store_update_conf(bare.b->store, STR_LIT("rebuildMaxBytesPerSecond"), STR_LIT("0"), &err), 0);
-    int fd = greet(listener, end, epochs, 1);
-    assert_int_equal(next_report(fd), end);
+    assert_int_equal(poll(&(struct pollfd){.fd = listener, .events = POLLIN}, 1, PATIENCE_MS), 1);
+    int fd = accept(listener, NULL, NULL);
+    assert_int_equal(recv(fd, report, sizeof report, MSG_WAITALL), sizeof report);
+    assert_int_equal(get_be64(report), end);
     end_replica();
     close(fd);
     close(listener);
@@ -600,6 +624,8 @@ static void reports_its_end_only_when_its_queues_are_rebuilt(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup_teardown(knows_its_end_when_it_opens_under_controllers,
+                                        start_under_controllers_with_slow_rebuild, stop),
         cmocka_unit_test_setup_teardown(only_a_newer_master_may_cut_the_log, start, stop),
         cmocka_unit_test_setup_teardown(goes_to_a_new_master_at_once, start, stop),
         cmocka_unit_test_setup_teardown(keeps_a_connection_that_it_has_made_to_the_new_master, start, stop),
