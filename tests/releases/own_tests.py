@@ -23,7 +23,11 @@ from . import Build, Check
 INSTALLED = ("python", "include", "bin", "packaging", "CMakeLists.txt")  # the last has the package's version
 # For races in the release's tests, and for undocumented names that they use: files that check nothing are taken from this tree, and in others one text replaces another.
 FIXED: tuple[str, ...] = ()
-EDITED: dict[str, tuple[str, str]] = {"tests/e2e/clib/python/suite.py": ("crocket.client.Setting", "Any")}
+EDITED: dict[str, tuple[str, str]] = {
+    "tests/e2e/clib/python/suite.py": ("crocket.client.Setting", "Any"),
+    # The changelog's step for a server without users that listens beyond loopback. The release ignores the variable.
+    "tests/e2e/manual/world.sh": ("env -i HOME=", "env -i CROCKET_OPEN_TO=any HOME="),
+}
 PASSED_ON = ("CROCKET_E2E_PORT_BASE", "CROCKET_CRASH_LOG")
 RESULT = re.compile(r"^(pass|FAIL)  (.*?)(?:  \((.*)\))?$((?:\n      \| .*)*)", re.M)
 FAILED_TEST = re.compile(r"^(?:FAILED|ERROR) \S+?::(.+?)(?: - .*)?$|^(?:FAIL|ERROR): (\w+) ", re.M)  # of pytest, of unittest
