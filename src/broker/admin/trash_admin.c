@@ -230,7 +230,7 @@ static int copy_record(void *arg, const struct msg_view *v, const uint8_t *recor
 static bool create_copy(struct broker *b, const struct caller *c, const struct trash_item *item, struct str as,
                         struct topic_purge *purge, struct refusal *no)
 {
-    static const char *const names[] = {"+cleanup.policy", "+queue.type", "+" TOPIC_STREAM, "+message.type"};
+    static const char *const names[] = {"+cleanup.policy", "+queue.type", ("+" TOPIC_STREAM), "+message.type"};
     struct kv_pair attributes[sizeof names / sizeof names[0] + 1];
     struct topic_config old = TOPIC_CONFIG_DEFAULT(as);
     struct arena a = {0};
