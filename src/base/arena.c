@@ -76,11 +76,14 @@ struct str arena_join(struct arena *a, const char *between, const struct str *it
     for (size_t i = 0; i < n; i++)
         len += items[i].len + strlen(between);
     char *text = arena_alloc(a, len), *at = text;
-    for (size_t i = 0; text && i < n; i++) {
+    if (text == NULL)
+        return STR_NULL;
+    for (size_t i = 0; i < n; i++) {
         str_put(&at, str_from(i ? between : ""));
         str_put(&at, items[i]);
     }
-    return str_make(text, text ? (size_t)(at - text) : 0);
+    *at = '\0';
+    return str_make(text, (size_t)(at - text));
 }
 
 size_t arena_items(struct arena *a, struct str list, char sep, struct str **items)

@@ -29,7 +29,7 @@ void *arena_calloc(struct arena *a, size_t size);    /* returns zeroed memory; N
 struct str arena_str(struct arena *a, struct str s); /* copies s and adds a NUL; the null string stays null */
 char *arena_strz(struct arena *a, struct str s);
 char *arena_printf(struct arena *a, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
-/* Joins the items, with `between` between them. Returns the null string when out of memory. */
+/* Joins the items, with `between` between them, and adds a NUL. Returns the null string when out of memory. */
 struct str arena_join(struct arena *a, const char *between, const struct str *items, size_t n);
 /* Splits the list at `sep`, leaving out empty items and white space around items. Returns the number of items, which
  * are views of the list. *items is NULL when out of memory. */

@@ -73,6 +73,7 @@ static void copies_text(void **state)
     const struct str names[] = {STR_LIT("a"), STR_LIT("bc"), STR_LIT("")};
     assert_true(str_eqz(arena_join(&a, ", ", names, 3), "a, bc, "));
     assert_true(str_eqz(arena_join(&a, ", ", names, 0), ""));
+    assert_string_equal(arena_join(&a, "-", names, 2).ptr, "a-bc");
     arena_free(&a);
 }
 
