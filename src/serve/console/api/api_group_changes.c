@@ -1,6 +1,5 @@
 /* Creates, changes, deletes and resets consumer groups. */
-#include "client/admin/offset.h"
-#include "client/message/pull.h"
+#include "client/admin/group_reset.h"
 #include "model/lane.h"
 #include "model/rate.h"
 #include "serve/console/api/api_plan.h"
@@ -100,46 +99,6 @@ int api_delete_group(struct api *a)
     return rc;
 }
 
-/* ---- resetting offsets ---- */
-
-/* Finds the new offset of a queue: the first message stored at `time` or later. If `time` is negative, the end of the
- * queue. */
-static int target_of(struct api *a, const struct rmq_queue *q, int64_t time, int64_t *out, struct err *err)
-{
-    return time < 0 ? rmq_max_offset(a->client, q, out, err) : rmq_offset_at(a->client, q, time, out, err);
-}
-
-static int64_t consumed_of(const struct rmq_progress *p, const struct rmq_queue *q)
-{
-    const struct message_queue wanted = {q->topic, q->broker_name, q->id};
-    for (size_t i = 0; i < p->count; i++)
-        if (message_queue_order(&p->queues[i].queue, &wanted) == 0)
-            return p->queues[i].consumer_offset;
-    return -1;
-}
-
-/* Writes the current and the new offset of the group for each queue. */
-static void write_moves(struct api *a, const struct rmq_reset *r, const struct rmq_queue *queues, size_t n)
-{
-    struct rmq_progress p = {0};
-    struct err err;
-    int64_t again = 0, skipped = 0;
-    if (rmq_group_progress(a->client, r->group, r->topic, &p, &err))
-        p.count = 0; /* the group has not consumed anything yet */
-    api_changes_begin(a);
-    for (size_t i = 0; i < n; i++) {
-        int64_t from = consumed_of(&p, &queues[i]), to = 0;
-        bool failed = target_of(a, &queues[i], r->time_ms, &to, &err);
-        const char *where = arena_printf(&a->client->arena, "%.*s %d", STR_ARG(queues[i].broker_name), queues[i].id);
-        again += !failed && from > to ? from - to : 0;
-        skipped += !failed && from >= 0 && to > from ? to - from : 0;
-        api_change(a, str_from(where), "offset", from < 0 ? STR_NULL : api_text(a, from),
-                   failed ? STR_NULL : api_text(a, to), failed ? &err : NULL);
-    }
-    api_changes_end(a);
-    jw_members(&a->out, JW("again", again), JW("skipped", skipped));
-}
-
 /* Resets a group's offsets to a given time. "time": -1 means the end of each queue. */
 int api_reset_group(struct api *a)
 {
@@ -147,20 +106,22 @@ int api_reset_group(struct api *a)
                                 .topic = api_given(a, "topic"),
                                 .time_ms = json_i64(a->given, "time", -2),
                                 .force = true};
-    struct rmq_queue_offsets moved = {0};
-    struct rmq_queue *queues;
-    size_t n;
+    struct group_reset done;
     if (str_is_null(r.group) || str_is_null(r.topic))
         return -1;
     if (r.time_ms < -1)
         return err_set(&a->err, EINVAL, "%.*s needs \"time\", in ms since 1970, or -1 for the end",
                        STR_ARG(a->request->path));
-    if (rmq_queues(a->client, r.topic, TOPIC_PERM_READ, &queues, &n, &a->err))
+    if (rmq_reset_group(a->client, &r, api_is_preview(a), &done, &a->err))
         return -1;
-    write_moves(a, &r, queues, n);
-    if (!api_is_preview(a) && rmq_reset_offsets(a->client, &r, &moved, &a->err))
-        return -1;
-    jw_ki64(&a->out, "queues", (int64_t)(api_is_preview(a) ? n : moved.count));
+    api_changes_begin(a);
+    for (const struct offset_move *m = done.moves; m < done.moves + done.count; m++) {
+        const char *where = arena_printf(&a->client->arena, "%.*s %d", STR_ARG(m->queue.broker_name), m->queue.id);
+        api_change(a, str_from(where), "offset", m->from < 0 ? STR_NULL : api_text(a, m->from), api_text(a, m->to),
+                   NULL);
+    }
+    api_changes_end(a);
+    jw_members(&a->out, JW("again", done.again), JW("skipped", done.skipped), JW("queues", done.count));
     api_concerned(a, &r.group, 1);
     return 0;
 }
