@@ -1309,6 +1309,7 @@ paths:
               schema:
                 required: [items]
                 properties:
+                  incomplete: {type: string, description: "Why a broker's users are left out"}
                   items:
                     type: array
                     items:
@@ -1318,6 +1319,7 @@ paths:
                         administrator: {type: boolean}
                         protected: {type: boolean, description: "It cannot be locked or deleted here: it is the caller, or the servers sign as it"}
                         enabled: {type: boolean}
+                        differsOn: {type: array, items: {type: string}, description: "The brokers that lack the user, or have it otherwise than the first"}
                         policies:
                           type: array
                           items:
@@ -1327,6 +1329,7 @@ paths:
                               decision: {type: string}
                               actions: {type: array, items: {type: string}}
                               sourceIps: {type: array, items: {type: string}}
+                              default: {type: boolean, description: "It comes from plain_acl.yml, and cannot be removed here"}
   /api/user/create:
     post:
       summary: Creates a user on all brokers

@@ -300,6 +300,7 @@ const chinese: Record<string, string> = {
   "Resend at most, per second": "每秒最多重新投递",
   "Keep this page open": "请保持此页面打开",
   "This list is incomplete": "此列表不完整",
+  "Missing or different on": "在以下 Broker 上缺失或不一致",
   "A broker may not remember which dead letters were resent": "有 Broker 可能不会记住哪些死信已重新投递",
   "Holds up its queue": "正在阻塞其队列",
   "Behind a message that holds up its queue": "排在阻塞队列的消息之后",

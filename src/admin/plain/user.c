@@ -157,43 +157,40 @@ static void keep_addresses(struct plain *p, struct kv_table *wanted)
     }
 }
 
-/* Returns what a holder has otherwise than the command names it; NULL: nothing. */
-static const char *difference(struct plain *p, const struct kv_table *wanted)
+/* Fails if the user exists, and is not as the command names it. */
+static int check_same(struct plain *p, const struct kv_table *wanted, struct err *err)
 {
-    bool is_super = args_has(&p->a->args, "super");
-    if (plan_any_has(&p->plan, SET_USER_TYPE, is_super ? "Normal" : "Super"))
-        return "--super";
-    if (args_has(&p->a->args, "secret") && plan_differs(&p->plan, wanted, STR_LIT(SET_SECRET)))
-        return "its secret";
-    PLAN_EACH(m, &p->plan)
-        SETTINGS_EACH(x, &m->now)
-            if (*x->key.ptr != '-' && !is_super && str_starts(x->value, STR_LIT("Allow")) &&
-                settings_find(wanted, x->key) == NULL)
-                return PLAIN_TEXT(p->a, "a further permission, for %.*s", STR_ARG(x->key));
-    SETTINGS_EACH(x, wanted)
-        if (*x->key.ptr != '-' && plan_differs(&p->plan, wanted, x->key))
-            return PLAIN_TEXT(p->a, "its permission for %.*s", STR_ARG(x->key));
-    return NULL;
+    const struct str key = plan_user_conflict(&p->plan, wanted);
+    const char *differs;
+    if (str_is_null(key))
+        return 0;
+    if (str_eqz(key, SET_PAUSED))
+        return err_set(err, EEXIST, "user %s exists, and is paused. To change that: crocket resume user %s", p->name,
+                       p->name);
+    if (str_eqz(key, SET_USER_TYPE))
+        differs = "--super";
+    else if (str_eqz(key, SET_SECRET))
+        differs = "its secret";
+    else if (settings_find(wanted, key))
+        differs = PLAIN_TEXT(p->a, "its permission for %.*s", STR_ARG(key));
+    else
+        differs = PLAIN_TEXT(p->a, "a further permission, for %.*s", STR_ARG(key));
+    return err_set(err, EEXIST, "user %s exists, and differs in %s. To change it: crocket set user %s", p->name,
+                   differs, p->name);
 }
 
 static int create(struct admin *a, struct err *err)
 {
     struct plain p;
     struct kv_table wanted;
-    const char *secret, *differs;
+    const char *secret;
     if (read_wanted(a, &wanted, err) || read_secret(a, true, &secret, err) || plain_find(&p, a, PLAN_USER, true, err))
         return -1;
-    if (plan_any_has(&p.plan, SET_PAUSED, "true"))
-        return err_set(err, EEXIST, "user %s exists, and is paused. To change that: crocket resume user %s", p.name,
-                       p.name);
     if (p.plan.holders)
         keep_addresses(&p, &wanted);
     if (p.plan.holders == 0 || args_has(&a->args, "secret"))
         settings_put(&a->client.arena, &wanted, STR_LIT(SET_SECRET), str_from(secret));
-    if ((differs = difference(&p, &wanted)))
-        return err_set(err, EEXIST, "user %s exists, and differs in %s. To change it: crocket set user %s", p.name,
-                       differs, p.name);
-    if (plan_change(&p.plan, &wanted, REACH_LACKING, err))
+    if (check_same(&p, &wanted, err) || plan_change(&p.plan, &wanted, REACH_LACKING, err))
         return -1;
     note_secret(a, p.plan.holders ? NULL : secret);
     return plain_run(&p, err) ? -1 : print_user(&p, p.plan.added ? "created" : "unchanged");

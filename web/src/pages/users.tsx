@@ -9,6 +9,8 @@ interface Policy {
   decision: string;
   actions: string[];
   sourceIps: string[];
+  /** It comes from plain_acl.yml, and cannot be removed here. */
+  default: boolean;
 }
 
 interface User {
@@ -18,6 +20,8 @@ interface User {
   /** It is the user who looks at the page, or that of the servers. */
   protected: boolean;
   policies: Policy[];
+  /** The brokers that lack the user, or have it otherwise than the first. */
+  differsOn: string[];
 }
 
 function roles(): [name: string, title: string, may: string][] {
@@ -39,6 +43,7 @@ function One(props: { user: User }): JSX.Element {
           {user.administrator ? t("administrator") : `${t("Permissions")}: ${user.policies.length}`}
           {!user.enabled && ` · ${t("locked")}`}
         </span>
+        {user.differsOn.length > 0 && <span class="bad wrap">{t("Missing or different on")}: {user.differsOn.join(", ")}</span>}
       </summary>
       <div>
         {!user.administrator && (
@@ -53,7 +58,7 @@ function One(props: { user: User }): JSX.Element {
               { title: t("From addresses"), cell: (p) => p.sourceIps.join(", ") },
               {
                 title: t("Remove"),
-                cell: (p) => <Act key={p.resource} title={t("Remove")} call="user/disallow" given={{ name: user.name, resource: p.resource }} done={t("Done")} />,
+                cell: (p) => p.default ? "plain_acl.yml" : <Act key={p.resource} title={t("Remove")} call="user/disallow" given={{ name: user.name, resource: p.resource }} done={t("Done")} />,
               },
             ]}
           />
@@ -83,7 +88,7 @@ function One(props: { user: User }): JSX.Element {
 }
 
 export function Users(): JSX.Element {
-  const answer = useAnswer<{ items: User[] }>("users", {});
+  const answer = useAnswer<{ items: User[]; incomplete?: string }>("users", {});
   return (
     <>
       <h1>{t("Users")}</h1>
@@ -100,7 +105,14 @@ export function Users(): JSX.Element {
         ]}
         done={() => t("Done")}
       />
-      <Loaded answer={answer}>{({ items }) => <>{items.map((user) => <One key={user.name} user={user} />)}</>}</Loaded>
+      <Loaded answer={answer}>
+        {({ items, incomplete }) => (
+          <>
+            {incomplete !== undefined && <p class="alarm" role="alert">{t("This list is incomplete")}: {incomplete}</p>}
+            {items.map((user) => <One key={user.name} user={user} />)}
+          </>
+        )}
+      </Loaded>
     </>
   );
 }

@@ -84,26 +84,23 @@ static bool is_same_resource(struct str x, struct str y)
     return str_ieq(str_trim(type_x), str_trim(type_y)) && str_eq(str_trim(x), str_trim(y));
 }
 
-static const struct policy_entry *entry_for(const struct acl_info *acl, struct str resource)
+struct str plan_permission_key(const struct plan *p, struct str resource)
 {
-    for (const struct policy *p = acl->policies; p < acl->policies + acl->policy_count; p++)
-        for (size_t i = 0; !str_ieq(p->type, STR_LIT("Default")) && i < p->entry_count; i++)
-            if (is_same_resource(p->entries[i].resource, resource))
-                return &p->entries[i];
-    return NULL;
+    PLAN_EACH(m, p)
+        SETTINGS_EACH(x, &m->now)
+            if (is_same_resource(x->key, resource))
+                return x->key;
+    return resource;
 }
 
-int plan_permission_add(struct arena *a, const struct acl_info *acl, struct policy_entry *e, struct err *err)
+static int add_actions(struct arena *a, const struct policy_entry *old, struct policy_entry *e, struct err *err)
 {
-    const struct policy_entry *old = entry_for(acl, e->resource);
-    if (old == NULL)
-        return 0;
     if (!str_ieq(old->decision, e->decision) || !has_addresses_of(old, e) || !has_addresses_of(e, old))
         return err_set(
             err, EALREADY,
             "the user has the permission \"%.*s\" for %.*s, and a resource can have only one decision and one "
             "list of addresses: remove that permission first",
-            STR_ARG(plan_permission_text(a, old)), STR_ARG(old->resource));
+            STR_ARG(plan_permission_text(a, old)), STR_ARG(e->resource));
     struct str *all = arena_alloc(a, (old->action_count + e->action_count + 1) * sizeof *all);
     size_t n = 0;
     if (all == NULL)
@@ -116,6 +113,36 @@ int plan_permission_add(struct arena *a, const struct acl_info *acl, struct poli
     e->actions = all;
     e->action_count = n;
     return 0;
+}
+
+int plan_permission_add(const struct plan *p, struct policy_entry *e, struct err *err)
+{
+    struct policy_entry old;
+    PLAN_EACH(m, p)
+        if (plan_permission_read(PLAN_ARENA(p), kv_table_get(&m->now, e->resource), &old) &&
+            add_actions(PLAN_ARENA(p), &old, e, err))
+            return -1;
+    return 0;
+}
+
+struct str plan_user_conflict(const struct plan *p, const struct kv_table *wanted)
+{
+    const bool is_super = str_eqz(SETTING(wanted, SET_USER_TYPE), "Super");
+    if (plan_any_has(p, SET_PAUSED, "true"))
+        return STR_LIT(SET_PAUSED);
+    if (plan_any_has(p, SET_USER_TYPE, is_super ? "Normal" : "Super"))
+        return STR_LIT(SET_USER_TYPE);
+    if (SETTING(wanted, SET_SECRET).len && plan_differs(p, wanted, STR_LIT(SET_SECRET)))
+        return STR_LIT(SET_SECRET);
+    PLAN_EACH(m, p)
+        SETTINGS_EACH(x, &m->now)
+            if (*x->key.ptr != '-' && !is_super && str_starts(x->value, STR_LIT("Allow")) &&
+                settings_find(wanted, x->key) == NULL)
+                return x->key;
+    SETTINGS_EACH(x, wanted)
+        if (*x->key.ptr != '-' && plan_differs(p, wanted, x->key))
+            return x->key;
+    return STR_NULL;
 }
 
 /* ---- reading ---- */
