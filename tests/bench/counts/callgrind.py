@@ -11,6 +11,8 @@ TUNABLES = "glibc.cpu.x86_rep_movsb_threshold=0x7fffffff:glibc.cpu.x86_rep_stosb
 PRELOADED = "turns.so"
 # The calls with which turns.c waits, and those that it makes in the place of others.
 NOT_COUNTED = {"futex", "ppoll"}
+# With this call glibc extends a thread's heap by a page, once in the life of the process.
+NOT_COUNTED |= {"mprotect"}
 STANDS_FOR = {"getpgid": "futex", "getsid": "poll", "epoll_pwait": "epoll_wait"}
 CALL = re.compile(r"SYSCALL\[\d+,\d+\]\(\d+\) (?:sys_)?(\w+) ?\( ?(\w*)")
 
