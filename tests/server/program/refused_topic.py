@@ -186,8 +186,10 @@ def failing_pops():
         got.update(message.body.rstrip() for message in consumer.consume("clicks", "pops"))
         return len(got) >= len(sent) // 12
 
-    while fail():
-        pass
+    # Retries never stop altogether, so popping until nothing comes could last until they have filled so small a disk.
+    unseen = set(sent)
+    while unseen and (messages := fail()):
+        unseen -= {message.body.rstrip() for message in messages}
     others_go_on(fail, seconds=14)
     until(has_got_some, 120, "a mended consumer drains the backlog")
     run("mount", "-o", f"remount,size={4 * DISK}", "data")  # the rations of so small a disk would take minutes
