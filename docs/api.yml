@@ -1118,6 +1118,7 @@ paths:
                 group: {type: string}
                 topic: {type: string}
                 time: {type: integer, description: "-1: the end of the queues"}
+                upTo: {type: array, description: "That of the preview, so that later messages are not skipped", items: {type: object}}
                 preview: {type: boolean}
             example: {group: mail, topic: orders, time: 1, preview: true}
       responses:
@@ -1518,13 +1519,15 @@ components:
               becomesLane: {type: boolean, description: The new lane is a group that exists}
               upTo:
                 type: array
-                description: Where the counts of a purge's preview end
+                description: Where the counts end, in the preview of a purge or of a reset to the end
                 items:
-                  required: [broker, before, logEnd]
+                  required: [broker, before]
                   properties:
                     broker: {type: string}
                     before: {type: integer}
-                    logEnd: {type: integer}
+                    logEnd: {type: integer, description: Of a purge}
+                    queue: {type: integer, description: Of a reset}
+                    offset: {type: integer, description: Of a reset}
               retries: {type: integer, description: Retries that a purge leaves}
               delayed: {type: integer, description: Delayed messages that a purge leaves}
               again: {type: integer, description: Messages that are consumed again}

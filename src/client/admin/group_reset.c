@@ -2,6 +2,7 @@
 
 #include "base/minmax.h"
 #include "client/client_int.h"
+#include "client/message/pull.h"
 
 #include <stdlib.h>
 
@@ -10,9 +11,25 @@ static int by_queue(const void *a, const void *b)
     return message_queue_order(&((const struct offset_move *)a)->queue, &((const struct offset_move *)b)->queue);
 }
 
-static void compare(const struct rmq_progress *before, struct group_reset *out)
+/* Has no queues if the offsets cannot be read. */
+static struct rmq_progress progress_of(struct rmq_client *c, const struct rmq_reset *r)
 {
-    for (const struct rmq_queue_progress *q = before->queues; q < before->queues + before->count; q++) {
+    struct rmq_progress p;
+    return rmq_group_progress(c, r->group, r->topic, &p, IGNORED) ? (struct rmq_progress){0} : p;
+}
+
+static int compare(struct rmq_client *c, const struct rmq_progress *before, const struct rmq_queue_offsets *after,
+                   struct group_reset *out, struct err *err)
+{
+    *out = (struct group_reset){arena_alloc(&c->arena, (after->count + 1) * sizeof *out->moves), after->count,
+                                before->count > 0};
+    if (out->moves == NULL)
+        return rmq_no_memory(err);
+    for (size_t i = 0; i < after->count; i++)
+        out->moves[i] = (struct offset_move){after->items[i].queue, -1, after->items[i].offset};
+    qsort(out->moves, out->count, sizeof *out->moves, by_queue);
+    for (size_t i = 0; i < before->count; i++) {
+        const struct rmq_queue_progress *q = &before->queues[i];
         struct offset_move *m = bsearch(&(struct offset_move){q->queue}, out->moves, out->count, sizeof *m, by_queue);
         if (m == NULL || q->consumer_offset < 0)
             continue;
@@ -20,24 +37,47 @@ static void compare(const struct rmq_progress *before, struct group_reset *out)
         out->again += max_i64(m->from - m->to, 0);
         out->skipped += max_i64(m->to - m->from, 0);
     }
+    return 0;
 }
 
 int rmq_reset_group(struct rmq_client *c, const struct rmq_reset *r, bool is_preview, struct group_reset *out,
                     struct err *err)
 {
-    struct rmq_progress before;
+    const struct rmq_progress before = progress_of(c, r);
     struct rmq_queue_offsets after;
-    const bool knows_offsets = rmq_group_progress(c, r->group, r->topic, &before, IGNORED) == 0 && before.count;
     if (rmq_reset_offsets(c, r, &after, err) || (is_preview && rmq_reset_targets(c, r, &after, err)))
         return -1;
-    *out = (struct group_reset){arena_alloc(&c->arena, (after.count + 1) * sizeof *out->moves), after.count,
-                                knows_offsets};
-    if (out->moves == NULL)
-        return rmq_no_memory(err);
-    for (size_t i = 0; i < after.count; i++)
-        out->moves[i] = (struct offset_move){after.items[i].queue, -1, after.items[i].offset};
-    qsort(out->moves, out->count, sizeof *out->moves, by_queue);
-    if (knows_offsets)
-        compare(&before, out);
+    return compare(c, &before, &after, out, err);
+}
+
+static int move_queue(struct rmq_client *c, const struct rmq_reset *r, const struct rmq_queue *queues, size_t n,
+                      const struct offset_move *m, struct err *err)
+{
+    const struct rmq_queue *q = queues;
+    while (q < queues + n && (q->id != m->queue.id || !str_eq(q->broker_name, m->queue.broker_name)))
+        q++;
+    if (q == queues + n)
+        return err_set(err, EHOSTDOWN, "topic %.*s has no readable queue %d on %.*s any more: make a new preview",
+                       STR_ARG(r->topic), m->queue.id, STR_ARG(m->queue.broker_name));
+    if (rmq_reset_queue(c, r, q, m->to, err) == 0)
+        return 0;
+    return err->code == ERR_RESP(CONSUMER_NOT_ONLINE) ? rmq_commit(c, r->group, q, m->to, err) : -1;
+}
+
+int rmq_skip_group_to(struct rmq_client *c, const struct rmq_reset *r, const struct rmq_queue_offsets *ends,
+                      struct group_reset *out, struct err *err)
+{
+    const struct rmq_progress before = progress_of(c, r);
+    struct rmq_queue *queues;
+    size_t n;
+    if (rmq_queues(c, r->topic, TOPIC_PERM_READ, &queues, &n, err) || compare(c, &before, ends, out, err))
+        return -1;
+    out->again = 0;
+    for (struct offset_move *m = out->moves; m < out->moves + out->count; m++) {
+        if (m->from > m->to) /* the group has read on meanwhile */
+            m->to = m->from;
+        else if (move_queue(c, r, queues, n, m, err))
+            return -1;
+    }
     return 0;
 }

@@ -19,5 +19,9 @@ struct group_reset {
 /* Resets the offsets. is_preview: the client holds changes back, so this finds the offsets that a reset would set. */
 int rmq_reset_group(struct rmq_client *c, const struct rmq_reset *r, bool is_preview, struct group_reset *out,
                     struct err *err);
+/* Skips only what a preview has counted: moves the group forward to its offsets, `ends`. r->time_ms is the time of the
+ * preview, which counts instead for brokers that leave resets to the consumers (useServerSideResetOffset=false). */
+int rmq_skip_group_to(struct rmq_client *c, const struct rmq_reset *r, const struct rmq_queue_offsets *ends,
+                      struct group_reset *out, struct err *err);
 
 #endif

@@ -110,7 +110,8 @@ function topicsOf(group: Group): string[] {
 
 function Changes(props: { group: Group; settings?: GroupSettings }): JSX.Element {
   const topics = props.settings?.attributes["lane.of"] ? [] : topicsOf(props.group); // a lane cannot be reset
-  const moved = (effect: Effect): string => `${t("Queues reset")}: ${count(effect.changes.length)}`;
+  const moved = (effect: Effect): string =>
+    `${t("Queues reset")}: ${count(effect.changes.length)}${effect.skipped ? ` · ${t("Messages skipped")}: ${count(effect.skipped)}` : ""}`;
   return (
     <div class="changes">
       {topics.length > 0 && (

@@ -2,6 +2,7 @@
 #include "client/admin/group_reset.h"
 #include "model/lane.h"
 #include "model/rate.h"
+#include "os/clock.h"
 #include "serve/console/api/api_plan.h"
 
 #include <errno.h>
@@ -99,6 +100,33 @@ int api_delete_group(struct api *a)
     return rc;
 }
 
+static void write_ends(struct api *a, const struct group_reset *preview, int64_t before_ms)
+{
+    jw_karray(&a->out, "upTo");
+    for (const struct offset_move *m = preview->moves; m < preview->moves + preview->count; m++)
+        jw_object(&a->out, JW("broker", m->queue.broker_name), JW("queue", m->queue.id), JW("offset", m->to),
+                  JW("before", before_ms));
+    jw_end_array(&a->out);
+}
+
+static int skip_to_ends(struct api *a, struct rmq_reset r, const struct json *given, struct group_reset *out)
+{
+    if (given->kind != JSON_ARRAY)
+        return err_set(&a->err, EINVAL, "\"upTo\" must be the list that the preview has returned");
+    struct rmq_queue_offsets ends = {arena_alloc(&a->client->arena, (given->count + 1) * sizeof *ends.items)};
+    if (ends.items == NULL)
+        return err_set(&a->err, ENOMEM, "out of memory for a request");
+    JSON_EACH(one, given) {
+        const int64_t id = json_i64(one, "queue", -1), offset = json_i64(one, "offset", -1);
+        r.time_ms = json_i64(one, "before", -1);
+        if (id < 0 || id > INT32_MAX || offset < 0 || r.time_ms < 0) /* a mistake must not skip all */
+            return err_set(&a->err, EINVAL,
+                           "each item of \"upTo\" needs the broker, queue, offset and before of the preview");
+        ends.items[ends.count++] = (struct queue_offset){{r.topic, json_str(one, "broker"), (int32_t)id}, offset};
+    }
+    return rmq_skip_group_to(a->client, &r, &ends, out, &a->err);
+}
+
 /* Resets a group's offsets to a given time. "time": -1 means the end of each queue. */
 int api_reset_group(struct api *a)
 {
@@ -106,14 +134,19 @@ int api_reset_group(struct api *a)
                                 .topic = api_given(a, "topic"),
                                 .time_ms = json_i64(a->given, "time", -2),
                                 .force = true};
+    const struct json *up_to = json_get(a->given, "upTo");
+    const int64_t now_ms = clock_wall_ms();
     struct group_reset done;
     if (str_is_null(r.group) || str_is_null(r.topic))
         return -1;
     if (r.time_ms < -1)
         return err_set(&a->err, EINVAL, "%.*s needs \"time\", in ms since 1970, or -1 for the end",
                        STR_ARG(a->request->path));
-    if (rmq_reset_group(a->client, &r, api_is_preview(a), &done, &a->err))
+    if (up_to && !api_is_preview(a) ? skip_to_ends(a, r, up_to, &done)
+                                    : rmq_reset_group(a->client, &r, api_is_preview(a), &done, &a->err))
         return -1;
+    if (api_is_preview(a) && (r.time_ms < 0 || r.time_ms > now_ms)) /* messages that are yet to come would be skipped */
+        write_ends(a, &done, now_ms);
     api_changes_begin(a);
     for (const struct offset_move *m = done.moves; m < done.moves + done.count; m++) {
         const char *where = arena_printf(&a->client->arena, "%.*s %d", STR_ARG(m->queue.broker_name), m->queue.id);
