@@ -33,6 +33,7 @@ struct queue_places rmq_topic_places(struct rmq_client *c, const struct topic_co
 struct rmq_topic_overview {
     struct topic_config config; /* of the first broker that answers */
     bool paused, ordered;       /* on any of them */
+    int32_t perm;               /* what any of them allows: a moved topic is read-only on its former brokers */
     struct queue_places places;
 };
 /* Fails only if no broker returns the topic's configuration, which those before 4.9.5 cannot. */

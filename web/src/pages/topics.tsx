@@ -78,7 +78,7 @@ function TopicChange(props: { topic: Topic }): JSX.Element {
   const { name, routes, ordered = false } = props.topic;
   const queues = [...new Set(routes.map((r) => r.writeQueues))];
   const settled = queues.length === 1 && routes.every((r) => r.readQueues >= r.writeQueues); // otherwise each number is a change
-  const now = { writeQueues: settled ? String(queues[0]) : undefined, perm: String((routes[0]?.perm ?? 6) & 6), ordered };
+  const now = { writeQueues: settled ? String(queues[0]) : undefined, perm: String(routes.length === 0 ? 6 : routes.reduce((all, r) => all | r.perm, 0) & 6), ordered };
   return (
     <Change<Effect>
       title={t("Change topic")}

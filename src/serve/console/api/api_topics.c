@@ -96,7 +96,7 @@ static void write_topic(struct api *a, const struct api_item *item)
         write_size(w, &t.stats);
     }
     if (t.has_settings) {
-        jw_members(w, JW("perm", config->perm), JW("type", topic_attribute_get(config, STR_LIT("message.type"))),
+        jw_members(w, JW("perm", t.settings.perm), JW("type", topic_attribute_get(config, STR_LIT("message.type"))),
                    JW_BOOL("paused", t.settings.paused), JW_BOOL("ordered", t.settings.ordered));
         write_retention(w, config, item->shared);
     }
