@@ -68,14 +68,13 @@ static int read_grant(struct wording *w, const struct grant_word *g, struct str 
 /* Reads "Topic:orders: Deny Pub from 10.0.0.0/8". */
 static int read_permission(struct wording *w, const struct kv_pair *x, struct err *err)
 {
-    struct str resource = str_skip(x->key, 1), name = resource, type = STR_NULL;
+    const struct str resource = str_skip(x->key, 1);
     struct policy_entry e;
     w->at = x->key;
-    (void)str_split(&name, ':', &type);
-    if (!str_eqz(resource, "*") &&
-        (name.len == 0 || !str_has_item(STR_LIT("Topic,Group,Cluster,Namespace"), ',', type)))
-        return err_set(err, ARGS_WRONG, "\"%.*s\" is no resource: write *, Topic:NAME, Group:NAME or Cluster:NAME",
-                       STR_ARG(resource));
+    if (plan_check_resource(resource, err)) {
+        err->code = ARGS_WRONG;
+        return -1;
+    }
     if (settings_find(&w->wanted, resource))
         return err_set(err, ARGS_WRONG, "%.*s has two permissions; a user has one for each resource",
                        STR_ARG(resource));

@@ -47,6 +47,8 @@ before = printed("export users")
 for role in "operator", "administrator":
     assert "exists already" in console("user/create", 403, name="rita", secret=secret_of("rita"), role=role)["error"]
 assert "Pubb" in console("user/allow", 400, name="rita", resource="Topic:orders", actions="Get, Pubb")["error"]
+for resource in "Topic:", "Topic:x,Topic:y", "orders":
+    console("user/allow", 400, name="rita", resource=resource, actions="Get")
 console("user/disallow", 400, name="rita", resource="-userType")
 console("user/allow", 403, name="nobody", resource="Topic:orders", actions="Get")
 assert printed("export users") == before

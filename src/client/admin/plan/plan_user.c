@@ -84,6 +84,16 @@ static bool is_same_resource(struct str x, struct str y)
     return str_ieq(str_trim(type_x), str_trim(type_y)) && str_eq(str_trim(x), str_trim(y));
 }
 
+int plan_check_resource(struct str resource, struct err *err)
+{
+    struct str name = resource, type = STR_NULL;
+    (void)str_split(&name, ':', &type);
+    if (str_eqz(resource, "*") || (name.len && str_has_item(STR_LIT("Topic,Group,Cluster,Namespace"), ',', type)))
+        return 0;
+    return err_set(err, EINVAL, "\"%.*s\" is no resource: write *, Topic:NAME, Group:NAME or Cluster:NAME",
+                   STR_ARG(resource));
+}
+
 struct str plan_permission_key(const struct plan *p, struct str resource)
 {
     PLAN_EACH(m, p)
@@ -362,8 +372,9 @@ static int judge_deletion(struct plan *p, struct err *err)
 typedef int step_fn(struct plan *p, const struct plan_master *m, const char *address, struct err *err);
 
 /* Java's slaves have users of their own. They come first: after a change of the master, Crocket's replicas copy its table
- * and would refuse to make the same change again. */
-static int on_replicas(struct plan *p, const struct cluster_info *info, step_fn *step, struct err *err)
+ * and would refuse to make the same change again. Leaves out the addresses in `failed`, and adds those that fail. */
+static int on_replicas(struct plan *p, const struct cluster_info *info, step_fn *step, struct kv_table *failed,
+                       struct err *err)
 {
     struct rmq_client *c = p->planner->client;
     struct rmq_tally t = {0};
@@ -373,8 +384,11 @@ static int on_replicas(struct plan *p, const struct cluster_info *info, step_fn 
             const struct rmq_broker replica = {arena_strz(&c->arena, b->addrs[i].addr), m->broker.name};
             if (replica.address == NULL)
                 return rmq_no_memory(err);
-            if (!rmq_tally(c, &t, &replica, step(p, m, replica.address, &t.why)))
-                plan_note_failure(p, m, &t.why);
+            if (settings_find(failed, b->addrs[i].addr) ||
+                rmq_tally(c, &t, &replica, step(p, m, replica.address, &t.why)))
+                continue;
+            plan_note_failure(p, m, &t.why);
+            settings_put(&c->arena, failed, b->addrs[i].addr, STR_NULL);
         }
     }
     return rmq_tally_end(&t, err);
@@ -453,16 +467,25 @@ static int update_user(struct plan *p, const struct plan_master *m, const char *
     return keeps ? rmq_change_secret(c, address, u.username, secret, p->keep_hours * INT64_C(3600000), err) : 0;
 }
 
-/* Tries every step, so that one failure leaves no other permission or old secret in force. */
+/* Tries every step, so that one failure leaves no other permission or old secret in force. Only a broker that has not
+ * created the user is left out, since it may have another user of that name. */
 static int run_one(struct plan *p, const struct cluster_info *info, struct err *err)
 {
     static step_fn *const steps[] = {allow, revoke, update_user};
+    struct kv_table uncreated = {0};
     struct err why;
     int rc = 0;
-    if (on_replicas(p, info, create_user, err))
+    const int creation = on_replicas(p, info, create_user, &uncreated, err);
+    for (size_t i = 0; i < sizeof steps / sizeof steps[0]; i++) {
+        struct kv_table failed = {0};
+        SETTINGS_EACH(x, &uncreated)
+            settings_put(PLAN_ARENA(p), &failed, x->key, x->value);
+        if (!arena_ok(PLAN_ARENA(p)))
+            return rmq_no_memory(err);
+        rc |= on_replicas(p, info, steps[i], &failed, rc ? IGNORED : &why);
+    }
+    if (creation)
         return -1;
-    for (size_t i = 0; i < sizeof steps / sizeof steps[0]; i++)
-        rc |= on_replicas(p, info, steps[i], rc ? IGNORED : &why);
     if (rc && p->action == PLAN_CREATE)
         return err_set(err, why.code,
                        "user %s was created without all its permissions: %s. Go on with crocket set user", p->name,
@@ -489,7 +512,8 @@ static int delete_on(struct plan *p, const struct plan_master *m, const char *ad
 static int delete_user(struct plan *p, struct err *err)
 {
     struct cluster_info info;
-    return rmq_cluster(p->planner->client, &info, err) ? -1 : on_replicas(p, &info, delete_on, err);
+    return rmq_cluster(p->planner->client, &info, err) ? -1
+                                                       : on_replicas(p, &info, delete_on, &(struct kv_table){0}, err);
 }
 
 const struct plan_rules plan_user_rules = {list, find, describe, prepare, judge, judge_deletion, run, delete_user};

@@ -17,6 +17,7 @@
 #include "wire/http/server.h"
 
 struct health_watch;
+struct rem_signer;
 struct rmq_progress;
 
 /* A call of the API. Its function writes members of the JSON answer to `out`. If it returns -1, the answer is `err`
@@ -24,6 +25,7 @@ struct rmq_progress;
 struct api {
     struct rmq_client *client;
     struct str user;            /* the logged-in user; null: no login is needed */
+    struct rem_signer *signer;  /* of that user's requests; NULL: the brokers have no users */
     bool is_limited;            /* the brokers have users, and this one is no administrator */
     struct rmq_brokers masters; /* which api_rights.c asks; empty until then */
     struct health_watch *health;

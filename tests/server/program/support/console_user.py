@@ -20,7 +20,7 @@ class Console:
         self("login", name=user, secret=secret_of(user))
 
     def __call__(self, path, status=200, /, **body):
-        """With a body it is a POST."""
+        """With a body it is a POST. The status None accepts any."""
         connection = HTTPConnection("127.0.0.1", 8080, timeout=START_S)
         headers = {"Content-Type": "application/json", "Cookie": self.cookie}
         connection.request("POST" if body else "GET", f"/api/{path}", json.dumps(body) if body else None, headers)
@@ -28,5 +28,5 @@ class Console:
         text = response.read().decode()
         connection.close()
         self.cookie = response.getheader("Set-Cookie", self.cookie).split(";")[0]
-        assert response.status == status, (path, response.status, text)
+        assert status in (None, response.status), (path, response.status, text)
         return json.loads(text)
