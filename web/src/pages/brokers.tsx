@@ -123,6 +123,7 @@ function Waits(): JSX.Element {
     <Loaded answer={answer}>
       {({ brokers }) => (
         <Table
+          cards
           name={t("Delayed messages and transactions")}
           items={brokers}
           columns={[

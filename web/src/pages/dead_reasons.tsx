@@ -44,6 +44,7 @@ function Confirm(props: { preview: Preview; act: () => void; back: () => void })
   return (
     <div class="preview" ref={at} tabIndex={-1}>
       <strong>{t(PREVIEWS[action])}: {count(found.count)}</strong>
+      {action === "resend" && <p>{t("They are resent as they are stored. To send an edited body, use the button under that message")}</p>}
       <Reasons of={found} />
       <form onSubmit={(event) => { event.preventDefault(); props.act(); }}>
         <button class={action === "drop" ? "danger" : "main"} disabled={found.count === 0}>{t(TITLES[action])}</button>

@@ -63,18 +63,20 @@ function One(props: { user: User }): JSX.Element {
             ]}
           />
         )}
-        <Change
-          title={t("Add a permission")}
-          call="user/allow"
-          fixed={{ name: user.name, add: true }}
-          fields={[
-            { name: "resource", title: `${t("Resource")} (Topic:orders*, Group:*, Cluster:*)`, needed: true },
-            { name: "actions", title: `${t("Actions")} (Pub, Sub, Get, List, Create, Update, Delete, All)`, needed: true },
-            { name: "decision", title: t("Decision"), choices: ["Allow", "Deny"] },
-            { name: "sourceIps", title: t("From addresses") },
-          ]}
-          done={() => t("Done")}
-        />
+        {user.administrator ? <p class="soft">{t("No permission limits an administrator")}</p> : (
+          <Change
+            title={t("Add a permission")}
+            call="user/allow"
+            fixed={{ name: user.name, add: true }}
+            fields={[
+              { name: "resource", title: `${t("Resource")} (Topic:orders*, Group:*, Cluster:*)`, needed: true },
+              { name: "actions", title: `${t("Actions")} (Pub, Sub, Get, List, Create, Update, Delete, All)`, needed: true },
+              { name: "decision", title: t("Decision"), choices: ["Allow", "Deny"] },
+              { name: "sourceIps", title: t("From addresses") },
+            ]}
+            done={() => t("Done")}
+          />
+        )}
         <Change title={t("New secret key")} call="user/change" fixed={{ name: user.name }} fields={[{ name: "secret", title: t("Secret key"), needed: true }]} done={() => t("Done")} />
         {user.protected ? <p class="soft">{t("You cannot lock or delete your own user, nor that of the servers")}</p> : (
           <>
