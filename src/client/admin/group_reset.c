@@ -11,11 +11,32 @@ static int by_queue(const void *a, const void *b)
     return message_queue_order(&((const struct offset_move *)a)->queue, &((const struct offset_move *)b)->queue);
 }
 
-/* Has no queues if the offsets cannot be read. */
+static const struct rmq_queue *find_queue(const struct rmq_queue *queues, size_t n, const struct message_queue *wanted)
+{
+    for (size_t i = 0; i < n; i++)
+        if (queues[i].id == wanted->id && str_eq(queues[i].broker_name, wanted->broker_name))
+            return &queues[i];
+    return NULL;
+}
+
+/* Has no queues if the offsets cannot be read. Popped messages count in the lag until they are acknowledged, but the offset
+ * that a reset moves has passed them, and they come again in any case. */
 static struct rmq_progress progress_of(struct rmq_client *c, const struct rmq_reset *r)
 {
     struct rmq_progress p;
-    return rmq_group_progress(c, r->group, r->topic, &p, IGNORED) ? (struct rmq_progress){0} : p;
+    struct rmq_queue *queues;
+    size_t n;
+    if (rmq_group_progress(c, r->group, r->topic, &p, IGNORED) ||
+        rmq_queues(c, r->topic, TOPIC_PERM_READ, &queues, &n, IGNORED))
+        return (struct rmq_progress){0};
+    for (size_t i = 0; i < p.count; i++) {
+        struct rmq_queue_progress *at = &p.queues[i];
+        const struct rmq_queue *q = at->lag.in_flight ? find_queue(queues, n, &at->queue) : NULL;
+        int64_t committed;
+        if (q && rmq_committed(c, r->group, q, &committed, IGNORED) == 0)
+            at->consumer_offset = max_i64(at->consumer_offset, committed);
+    }
+    return p;
 }
 
 static int compare(struct rmq_client *c, const struct rmq_progress *before, const struct rmq_queue_offsets *after,
@@ -53,10 +74,8 @@ int rmq_reset_group(struct rmq_client *c, const struct rmq_reset *r, bool is_pre
 static int move_queue(struct rmq_client *c, const struct rmq_reset *r, const struct rmq_queue *queues, size_t n,
                       const struct offset_move *m, struct err *err)
 {
-    const struct rmq_queue *q = queues;
-    while (q < queues + n && (q->id != m->queue.id || !str_eq(q->broker_name, m->queue.broker_name)))
-        q++;
-    if (q == queues + n)
+    const struct rmq_queue *q = find_queue(queues, n, &m->queue);
+    if (q == NULL)
         return err_set(err, EHOSTDOWN, "topic %.*s has no readable queue %d on %.*s any more: make a new preview",
                        STR_ARG(r->topic), m->queue.id, STR_ARG(m->queue.broker_name));
     if (rmq_reset_queue(c, r, q, m->to, err) == 0)
@@ -74,7 +93,7 @@ int rmq_skip_group_to(struct rmq_client *c, const struct rmq_reset *r, const str
         return -1;
     out->again = 0;
     for (struct offset_move *m = out->moves; m < out->moves + out->count; m++) {
-        if (m->from > m->to) /* the group has read on meanwhile */
+        if (m->from >= m->to) /* the group may have read on meanwhile */
             m->to = m->from;
         else if (move_queue(c, r, queues, n, m, err))
             return -1;

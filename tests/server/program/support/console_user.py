@@ -16,8 +16,10 @@ def start_server():
 
 class Console:
     def __init__(self, user):
+        """None: the server has no users."""
         self.cookie = ""
-        self("login", name=user, secret=secret_of(user))
+        if user:
+            self("login", name=user, secret=secret_of(user))
 
     def __call__(self, path, status=200, /, **body):
         """With a body it is a POST. The status None accepts any."""
