@@ -203,7 +203,7 @@ static const struct json *counterpart(const struct json *object, const struct js
 /* Brokers and moves keep these for themselves. reserve.applied is of interest only if reserve.time stays. */
 static bool is_implied(struct str name, const struct json *before, const struct json *after)
 {
-    return str_starts(name, STR_LIT("local.")) || str_eqz(name, MOVE_STEP) ||
+    return str_starts(name, STR_LIT("local.")) || str_eqz(name, MOVE_STEP) || str_eqz(name, QUEUE_PLACES) ||
            (str_eqz(name, RESERVE_APPLIED) && !str_eq(json_str(before, RESERVE_TIME), json_str(after, RESERVE_TIME)));
 }
 
