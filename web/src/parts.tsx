@@ -175,7 +175,7 @@ export function Part(props: { part: number; queues?: number }): JSX.Element {
   const { part, queues } = props;
   return (
     <span class="part">
-      {share(part)} {(queues ?? 0) > 0 && <small>{count(queues)} {t("queues")}</small>}
+      {share(part)} {(queues ?? 0) > 0 && <small>{count(queues)} {queues === 1 ? t("queue") : t("queues")}</small>}
       <Bar part={part} />
     </span>
   );

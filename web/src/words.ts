@@ -317,6 +317,7 @@ const chinese: Record<string, string> = {
   "Drain": "摘流",
   "Change back": "恢复原状",
   "Stop": "停止",
+  "queue": "个队列",
   "queues": "个队列",
   "leaving": "迁出中",
   "left": "条未消费",

@@ -23,6 +23,10 @@ crocket("create group billing")
 for rate, status in {"abc": 400, "0": 400, "-1": 400, "20/min": 200, "": 200}.items():
     says(f"# status {status}", console("group/change", name="billing", attributes={"consume.rate": rate}, preview=True))
 
+for key, value, warning in ("fileReservedTime", "abc", "abc"), ("listenPort", "1234", "listens on the old port"):
+    says(f'"warnings":.*{warning}', console("broker/configure", name="broker-a", key=key, value=value, preview=True))
+assert "warnings" not in console("broker/configure", name="broker-a", key="fileReservedTime", value="48", preview=True)()
+
 says("# status 200", console("scale", topic="orders", brokers="broker-a,broker-b"))
 events = will_say('"broker":"broker-b"[^}]*topic orders', console(f"events?from={now_ms() - 600000}&to={now_ms() + 600000}"))
 assert "move.step" not in events, events

@@ -1,6 +1,8 @@
 /* Shows the configuration of a broker, and changes single keys of it. */
+#include "broker/broker_conf.h"
 #include "client/admin/broker.h"
 #include "serve/console/api/api.h"
+#include "store/store_conf.h"
 
 #include <errno.h>
 
@@ -18,6 +20,18 @@ int api_config(struct api *a)
     }
     jw_end_array(&a->out);
     return 0;
+}
+
+/* A preview does not reach the broker. It only warns, since a broker of another release may accept other values. */
+static void write_warning(struct api *a, struct str key, struct str value)
+{
+    const struct conf_table *table = conf_find(&broker_conf_table, key) ? &broker_conf_table : &store_conf_table;
+    const struct conf_key *k = conf_find(table, key);
+    struct err why;
+    if (k && conf_check(table, key, value, &why))
+        body_write_texts(&a->out, "warnings", (struct str[]){str_from(why.text)}, 1);
+    else if (k && k->subject == ABOUT_ADDRESSES) /* clients may no longer find the broker */
+        body_write_texts(&a->out, "warnings", (struct str[]){str_from(k->doc)}, 1);
 }
 
 /* Changes one configuration key of a broker, which checks the value. "note" in the answer says when the change takes
@@ -42,7 +56,9 @@ int api_configure(struct api *a)
     api_changes_begin(a);
     api_change(a, name, k, old, value, NULL);
     api_changes_end(a);
-    if (!api_is_preview(a))
+    if (api_is_preview(a))
+        write_warning(a, key, value);
+    else
         jw_kstr(&a->out, "note", note);
     return 0;
 }
