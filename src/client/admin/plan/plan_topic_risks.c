@@ -187,9 +187,14 @@ static void judge_retention(struct plan *p)
     if (!shortens)
         return;
     const struct str unread = plan_unread_by_groups(p);
-    plan_warn(p, RISK_LOSES_MESSAGES,
-              "messages of topic %s that are older than the new retention go, consumed or not%s%.*s", p->name,
-              unread.len ? ". Unread, of any age: " : "", STR_ARG(unread));
+    if (unread.len)
+        plan_warn(
+            p, RISK_LOSES_MESSAGES,
+            "messages of topic %s that are older than the new retention go, consumed or not. Unread, of any age: %.*s",
+            p->name, STR_ARG(unread));
+    else
+        plan_warn(p, RISK_LOSES_MESSAGES,
+                  "messages of topic %s that are older than the new retention go, consumed or not", p->name);
 }
 
 static void judge_type(struct plan *p)
