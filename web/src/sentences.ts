@@ -38,6 +38,7 @@ const reasons: Record<string, string> = {
   "it got messages in the last 5 minutes. Stop its producers first: they may create it again, without its settings": "它在最近 5 分钟内收到过消息。请先停止其生产者，否则它们可能重新创建该主题，且不带原有设置",
   "group {0} has running consumers, which would create it again, without its pause and limits. Stop them first": "消费组 {0} 有正在运行的消费者，它们会重新创建该消费组，且不带暂停和限制设置。请先停止它们",
   "messages of topic {0} that are older than the new retention go, consumed or not. Unread, of any age: {1}": "主题 {0} 中超过新保留时间的消息将被删除，无论是否已消费。未读消息（不论时间）：{1}",
+  "messages of topic {0} that all its groups have read can go sooner, so nobody can read them again": "主题 {0} 中所有消费组都已读取的消息可能会提前删除，之后无法再次读取",
   "messages of topic {0} that are older than the new retention go, consumed or not": "主题 {0} 中超过新保留时间的消息将被删除，无论是否已消费",
   "with another number of queues, keys move to other queues: new messages of topic {0} can overtake unread ones of their key": "队列数改变后，分片键会落到其他队列：主题 {0} 的新消息可能越过同一分片键的未读消息",
   "once topic {0} is not ordered, keys move to other queues while a broker is down": "主题 {0} 不再是顺序主题后，Broker 宕机期间分片键会落到其他队列",

@@ -110,7 +110,7 @@ def topics(brokers):
     refused("pause topic orders", 1, "crocket pause user")
     warns("set topic orders --queues 5 --dry-run", "keys move")
     warns("set topic orders --queues 4 --retention 31d --dry-run", None)
-    warns("set topic orders --retention default --dry-run", "consumed or not")
+    warns("set topic orders --retention default --dry-run", "that all its groups have read")
 
     assert printed("set topic orders --retention 90m --dry-run")["changes"][0]["kind"] == "topic"
     expect_topic("orders", 4, 4, True, 6, key_hash | {"reserve.time": "720"})

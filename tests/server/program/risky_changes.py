@@ -5,6 +5,7 @@ import os
 import re
 import resource
 import sys
+import time
 from http.client import HTTPConnection
 from itertools import count
 from pathlib import Path
@@ -134,13 +135,36 @@ def shorter_retention():
     check("--retention 30d", lambda name: config_of(name)["attributes"].get("reserve.time"), [
         (lambda t: command(f"set topic {t} --retention 1d"), True, warning, "24"),
         (lambda t: command(f"set topic {t} --retention forever"), True, "", "2000000000000"),
-        (lambda t: apply(f"topics: {{{t}: }}"), False, warning, "720"),
+        (lambda t: apply(f"topics: {{{t}: }}"), False, "that all its groups have read", "720"),
         (lambda t: apply(f"topics: {{{t}: {{retention: 1y}}}}"), True, "(safe)", "8760"),
         (lambda t: library(t, 0), True, "", "720"),
         (lambda t: console("topic/change", name=t, attributes={"reserve.time": "24"}, preview=True), True, warning, "720"),
         (lambda t: command(f"admin updateTopic {CLUSTER} -t {t} -a +reserve.time=1d"), True, warning, "24"),
         (lambda t: topic_list(topicName=t, readQueueNums=8, writeQueueNums=8, attributes={"reserve.time": "24"}), True, warning, "24"),
     ])  # fmt: skip
+
+
+def first_retention():
+    """Unread messages outlive fileReservedTime, so a retention that is longer than that time can still end them."""
+    crocket(f"admin updateBrokerConfig {CLUSTER} -k fileReservedTime -v 0")
+    crocket("create topic backlog --queues 1")
+    crocket("create group sleeper")
+    crocket("reset group sleeper --topic backlog --to start")
+    crocket("send backlog -m old")
+    time.sleep(2.5)
+    has_succeeded, said = apply("topics: {backlog: {retention: 2s}}")
+    assert not has_succeeded and "consumed or not. Unread, of any age: sleeper 1" in said, said
+    assert "(safe)" in apply("topics: {backlog: {retention: 1h}}", "--dry-run")[1]
+    crocket("reset group sleeper --topic backlog --to end")
+    assert "(safe)" in apply("topics: {backlog: {retention: 2s}}", "--dry-run")[1]
+    crocket(f"admin updateBrokerConfig {CLUSTER} -k fileReservedTime -v 72")
+
+
+def unreadable_topic():
+    for options, warning in ("", "pile up"), ("--retention 30d", "expire as usual"):
+        check(options, lambda name: config_of(name)["perm"], [
+            (lambda t: command(f"admin updateTopicPerm {CLUSTER} -t {t} -p 2"), True, warning, 2),
+        ])  # fmt: skip
 
 
 def shorter_life_of_lite_topics():
@@ -352,6 +376,8 @@ servers.start(
 hidden_queues()
 moved_keys()
 shorter_retention()
+first_retention()
+unreadable_topic()
 shorter_life_of_lite_topics()
 end_of_lite_topics()
 copy_of_a_mirror()

@@ -59,6 +59,8 @@ void plan_check_trash(struct plan *p);
 /* Returns the groups that have not read all of the plan's topic, with the numbers: "billing 5, audit unknown". Null if the
  * topic has no groups. */
 struct str plan_unread_by_groups(const struct plan *p);
+/* Returns whether a group has not read a message of the plan's topic that is older than that. Returns true in doubt. */
+bool plan_has_unread_older_than(const struct plan *p, int64_t age_ms);
 
 /* Returns the changes of a master's attributes as requests have them: "+a" with its value, and "-b". */
 struct attributes plan_attribute_changes(const struct plan *p, const struct plan_master *m);

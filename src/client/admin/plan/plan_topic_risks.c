@@ -20,6 +20,15 @@ static bool loses_perm(const struct plan *p, int bit)
     return false;
 }
 
+/* Returns whether the topic's messages stay until they are read, once the plan has run. RocketMQ's brokers let them expire. */
+static bool will_keep_unread(struct plan *p)
+{
+    PLAN_TARGETS(m, p)
+        if (plan_retention_ms(&m->then) >= 0 || kv_table_i64(&m->then, "lite.topic.expiration") > 0)
+            return false;
+    return planner_older_broker(p->planner) == NULL;
+}
+
 /* Only routes have the permission: brokers do not check it on a send. */
 static int judge_pause(struct plan *p, struct err *err)
 {
@@ -41,7 +50,11 @@ static int judge_pause(struct plan *p, struct err *err)
             p, RISK_NO_EFFECT, err,
             "topic %s is paused, but producers would send to its pinned queues. First: crocket resume topic %s",
             p->name, p->name);
-    if (loses_perm(p, TOPIC_PERM_READ))
+    if (!loses_perm(p, TOPIC_PERM_READ))
+        return 0;
+    if (will_keep_unread(p))
+        plan_warn(p, RISK_LOCKS_OUT, "consumers get nothing from topic %s, so its unread messages pile up", p->name);
+    else
         plan_warn(p, RISK_LOSES_MESSAGES, "consumers get nothing from topic %s, while its messages expire as usual",
                   p->name);
     return 0;
@@ -165,6 +178,17 @@ static bool shortens_at(struct plan *p, const struct plan_master *m)
     return old < 0 ? now < log_ms : log_ms < old;
 }
 
+/* Without a retention of its own, a topic keeps unread messages of any age. So even a long first retention can end some. */
+static bool first_retention_ends_unread(struct plan *p)
+{
+    PLAN_TARGETS(m, p) {
+        const int64_t now = plan_retention_ms(&m->then);
+        if (m->has && plan_retention_ms(&m->now) < 0 && now > 0 && now != RETENTION_FOR_EVER)
+            return plan_has_unread_older_than(p, now);
+    }
+    return false;
+}
+
 /* Returns false in doubt. Whoever may change a topic may give up what its reserve.time keeps beyond the log. */
 static bool needs_delete_at(struct plan *p, const struct plan_master *m)
 {
@@ -184,8 +208,14 @@ static void judge_retention(struct plan *p)
             shortens = true;
             p->needs_delete |= needs_delete_at(p, m);
         }
-    if (!shortens)
+    if (!shortens && !first_retention_ends_unread(p))
         return;
+    if (will_keep_unread(p)) {
+        plan_warn(p, RISK_LOSES_MESSAGES,
+                  "messages of topic %s that all its groups have read can go sooner, so nobody can read them again",
+                  p->name);
+        return;
+    }
     const struct str unread = plan_unread_by_groups(p);
     if (unread.len)
         plan_warn(

@@ -39,6 +39,31 @@ struct str plan_unread_by_groups(const struct plan *p)
     return n ? unread : STR_NULL;
 }
 
+static bool has_unread_older_than(const struct plan *p, struct str group, int64_t age_ms)
+{
+    struct rmq_progress progress;
+    struct err why;
+    if (rmq_group_unread(p->planner->client, group, str_from(p->name), &progress, &why) &&
+        why.code != ERR_RESP(TOPIC_NOT_EXIST))
+        return true;
+    for (size_t i = 0; i < progress.count; i++)
+        if (progress.queues[i].waits_ms > age_ms)
+            return true;
+    return false;
+}
+
+bool plan_has_unread_older_than(const struct plan *p, int64_t age_ms)
+{
+    struct str *groups;
+    size_t n;
+    if (rmq_topic_groups(p->planner->client, str_from(p->name), &groups, &n, IGNORED))
+        return true;
+    for (size_t i = 0; i < n; i++)
+        if (has_unread_older_than(p, groups[i], age_ms))
+            return true;
+    return false;
+}
+
 void plan_warn_of_groups(struct plan *p)
 {
     const struct str unread = plan_unread_by_groups(p);
