@@ -14,7 +14,7 @@ static const struct arg_option options[] = {
      "names of its shards, such as first,two, or all (default: the three with most free space)"},
     {NULL, "queues", "N", false, "queues on each broker (of a new topic 8)"},
     {NULL, "retention", "TIME", false,
-     "keep messages for this time: 15m, 12h, 30d, 1y, forever, or default (the broker's time)"},
+     "keep messages this long, read or not: 15m, 12h, 30d, 1y, forever, or default (until read)"},
     {NULL, "ordered", NULL, false, "each key keeps its queue, also while a broker is down"},
     {NULL, "key-hash", "java|default", false,
      "java: all protocols choose the same queue for a key, as in new ordered topics"},

@@ -36,7 +36,7 @@ static const char *read_retention(struct wording *w, const struct word *word, co
     bool is_for_ever = strcmp(text, "forever") == 0;
     int64_t s = 0;
     if (!is_for_ever && strcmp(text, "default") != 0 && (!span_read_as(str_from(text), 1000, &s) || s <= 0))
-        return "write 90s, 15m, 12h, 30d, 1y, forever, or default for the broker's time";
+        return "write 90s, 15m, 12h, 30d, 1y, forever, or default to keep messages until they are read";
     bool in_hours = s % HOUR_S == 0;
     const char *number = s ? WORD_TEXT(w->arena, "%lld", (long long)(in_hours ? s / HOUR_S : s)).ptr : NULL;
     word_put(w, in_hours ? RESERVE_TIME : EXPIRE_AFTER, is_for_ever ? FOR_EVER_HOURS : number);

@@ -200,7 +200,7 @@ static const char introduction[] =
     "Write the settings that you want to change into a configuration file, such as `broker.conf`:\n"
     "\n"
     "```properties\n"
-    "# Keep messages for 30 days, and refuse messages for topics that do not exist.\n"
+    "# Keep read messages for 30 days, and refuse messages for topics that do not exist.\n"
     "fileReservedTime=30d\n"
     "autoCreateTopicEnable=false\n"
     "```\n"
