@@ -142,6 +142,7 @@ int rmq_ha_status(struct rmq_client *c, const char *address, struct rmq_ha_statu
                                   .in_sync = json_i64(json, "inSyncSlaveNums", 0),
                                   .tables = json_i64(json, "tablesVersion", 0),
                                   .awaits = json_bool(json, "awaitsReplicas", false),
+                                  .is_replica = !json_bool(json, "master", true),
                                   .replicas = rmq_array(c, replicas, sizeof *out->replicas, err)};
     if (out->replicas == NULL)
         return -1;

@@ -58,6 +58,7 @@ struct rmq_ha_status {
     int64_t log_end, in_sync;
     int64_t tables; /* version of the topics, groups and other tables that slaves copy; 0: unknown */
     bool awaits;    /* replicas are about to connect, so it accepts messages with too few of them for a moment */
+    bool is_replica;
     struct rmq_replica *replicas;
     size_t count;
 };

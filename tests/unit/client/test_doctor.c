@@ -167,6 +167,16 @@ static void replicas_that_cannot_copy_say_why(void **state)
     assert_non_null(strstr(said, "Start the missing replicas"));
 }
 
+static void a_master_that_has_stepped_aside_lacks_no_replicas(void **state)
+{
+    static const struct canned_answer former[] = {
+        {REQ_GET_BROKER_HA_STATUS, .body = "{'inSyncSlaveNums':0,'haConnectionInfo':[],'master':false}"},
+        PAIR,
+        NO_COPIES,
+        {REQ_GET_BROKER_RUNTIME_INFO, .body = "{'table':{}}"}};
+    assert_null(strstr(DOCTOR(former), "required replicas"));
+}
+
 static void a_broker_before_the_previous_release_is_told(void **state)
 {
     static const struct canned_answer old[] = {{REQ_GET_BROKER_RUNTIME_INFO,
@@ -721,6 +731,7 @@ int main(void)
         cmocka_unit_test(a_broker_that_another_name_server_has_is_not_gone),
         cmocka_unit_test(what_is_known_of_a_group_is_told_once),
         cmocka_unit_test(replicas_that_cannot_copy_say_why),
+        cmocka_unit_test(a_master_that_has_stepped_aside_lacks_no_replicas),
         cmocka_unit_test(a_slow_broker_is_told_with_the_part_to_look_at),
         cmocka_unit_test(a_group_that_cannot_fail_over_yet_is_not_healthy),
         cmocka_unit_test(what_is_over_in_a_second_is_no_trouble),
