@@ -93,6 +93,14 @@ def disks_for_flood(cluster: Cluster) -> None:
         machine.disk.make_in_memory(f"{DISK >> 20}m")
 
 
+def make_room_for_flood(cluster: Cluster) -> None:
+    """Follows both pieces of advice. Read messages alone would leave the disks full enough for a note."""
+    for machine in cluster.machines.values():
+        run("mount", "-o", f"remount,size={4 * DISK >> 20}m", machine.disk.folder)
+    client = Remoting(cluster.name_servers)
+    until(lambda: not list(client.consume("clicks", "stats")), 120, "the group has read the flood")
+
+
 def mount_tier(cluster: Cluster) -> None:
     os.makedirs("/run/tier", exist_ok=True)
     run("mount", "-t", "tmpfs", "-o", "size=50m", "tmpfs", "/run/tier")
@@ -146,8 +154,16 @@ KINDS = (
         ("topic-refused",),
         flood,
         "Do that, or enlarge the disk",
-        lambda cluster: cluster.tool("purge", "topic", "clicks"),
-        also=("topic-will-be-refused", "disk-will-fill", "RocketMQDiskWillFill", "disk-large-topics", "disk-deletes-expired"),
+        make_room_for_flood,
+        also=(
+            "topic-will-be-refused",
+            "disk-will-fill",
+            "RocketMQDiskWillFill",
+            "disk-large-topics",
+            "disk-deletes-expired",
+            "no-consumer",
+            "lag-grows-no-consumer",
+        ),
         setup=Setup(SMALL_FILES, prepare=disks_for_flood),
     ),
     Kind(
@@ -172,12 +188,13 @@ KINDS = (
     ),
     Kind(
         "disk-syncs-slowly",
-        "each flush to the disk under a master takes 500 ms longer",
+        "with asynchronous flush, each flush to the disk under a master takes 500 ms longer",
         ("disk-syncs-slowly",),
         lambda cluster: cluster[1].shift(flush_ms=500),
         "Check the disk",
         first_advice("disk-syncs-slowly", Machine.shift),
-        setup=DEFAULTS,
+        setup=Setup((*DEFAULTS.settings, "flushDiskType=ASYNC_FLUSH")),  # otherwise the finding is disk-slow
+        of_setup=("flush-unsafe",),
     ),
     Kind(
         "disk-fills",
@@ -200,7 +217,7 @@ KINDS = (
     ),
     Kind(
         "slow-disk",
-        "with synchronous flush, each flush to the disk of a machine takes 200 ms longer",
+        "each flush to the disk of a machine takes 200 ms longer",
         ("disk-slow",),
         lambda cluster: cluster[1].shift(flush_ms=200),
         "Check its disk",

@@ -34,6 +34,7 @@ class Kind(NamedTuple):
     mend: Callable[[Cluster], object]  # ... that this follows
     also: tuple[str, ...] = ()  # other troubles and alerts that are right, too
     setup: Setup = Setup()
+    of_setup: tuple[str, ...] = ()  # troubles that the setup causes, so they are right before and after the fault too
     has_event: bool = True  # no: the history is lost, too
     lasts_s: float = ENDS_S  # until all faces are silent again; 0: they tell of the past, and are not waited for
 
@@ -75,7 +76,8 @@ class Trial:
 
     def loud(self) -> list[str]:
         """What is told at this moment."""
-        return [f"{face}: {told.name}: {told.text}" for face, all_told in self.ask().items() for told in all_told]
+        all_told = ((face, told) for face, of_face in self.ask().items() for told in of_face)
+        return [f"{face}: {told.name}: {told.text}" for face, told in all_told if told.name not in self.kind.of_setup]
 
     def wait_for_quiet(self, seconds: float, when: str) -> None:
         said: list[str] = []
@@ -97,7 +99,7 @@ class Trial:
             self.seen[face] = Seen(after_s, [told[name] for name in sorted(wanted)])
         if after_s < SETTLES_S or face == "history":
             return
-        right = {*wanted, *self.kind.finds, *self.kind.also, *CONSEQUENCES} - {"RocketMQTrouble"}
+        right = {*wanted, *self.kind.finds, *self.kind.also, *self.kind.of_setup, *CONSEQUENCES} - {"RocketMQTrouble"}
         self.wrong.update(
             dict.fromkeys(f"{face} is wrong: {t.name}: {t.text}. {t.mend}" for t in all_told if t.name.split()[-1] not in right)
         )
