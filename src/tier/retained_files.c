@@ -57,7 +57,7 @@ static int read_range(const struct fs *fs, int fd, int64_t at, size_t n, uint8_t
     return e;
 }
 
-static int read_footer(const struct fs *fs, int fd, struct part_footer *footer)
+static int read_footer(const struct fs *fs, int fd, struct part_footer *footer, bool *has_light)
 {
     uint8_t tail[PART_TAIL], *bytes;
     struct fs_stat st;
@@ -69,15 +69,43 @@ static int read_footer(const struct fs *fs, int fd, struct part_footer *footer)
     if ((e = size > st.size ? -EILSEQ : read_range(fs, fd, st.size - size, (size_t)size, &bytes)))
         return e;
     e = part_footer_read(footer, str_make(bytes, (size_t)size), &why) || footer->bytes > st.size - size ? -EILSEQ : 0;
+    *has_light = e == 0 && st.size - size > part_light_at(footer);
     free(bytes);
     return e;
+}
+
+static bool file_has_light(const struct fs *fs, const char *path)
+{
+    struct part_footer footer = {0};
+    bool has_light = false;
+    int fd = fs->open(fs, path, FS_READ);
+    if (fd < 0)
+        return false;
+    (void)read_footer(fs, fd, &footer, &has_light);
+    fs->close(fs, fd);
+    part_footer_free(&footer);
+    return has_light;
+}
+
+int retained_files_have_light(const struct fs *fs, const char *store, struct err *err)
+{
+    struct retained_file *files;
+    size_t n;
+    bool have = false;
+    if (retained_files_list(fs, store, &files, &n, err))
+        return -1;
+    for (size_t i = 0; !have && i < n; i++)
+        have = file_has_light(fs, files[i].path);
+    free(files);
+    return have;
 }
 
 int retained_file_read(const struct fs *fs, const struct retained_file *f, struct part_footer *footer,
                        uint8_t **records, struct err *err)
 {
+    bool has_light;
     *footer = (struct part_footer){0};
-    int fd = fs->open(fs, f->path, FS_READ), e = fd < 0 ? fd : read_footer(fs, fd, footer);
+    int fd = fs->open(fs, f->path, FS_READ), e = fd < 0 ? fd : read_footer(fs, fd, footer, &has_light);
     if (e == 0 && records)
         e = read_range(fs, fd, 0, footer->bytes, records);
     if (fd >= 0)

@@ -7,7 +7,10 @@
 #include "broker/loop/queue_read.h"
 #include "broker/topic/topic_manager.h"
 #include "os/fs.h"
+#include "tier/retained_files.h"
 #include "tier/tier.h"
+
+#include <errno.h>
 
 enum { READERS = 8 };
 
@@ -34,6 +37,19 @@ static bool is_compacted(void *arg, struct str topic)
 static struct log_ids ids(void *arg)
 {
     return log_identity_refresh(arg);
+}
+
+/* A bucket takes over the retained messages, but cannot serve lite topics: their subscribers would skip what they have not read. */
+static int check_retained(const struct broker *b, struct err *err)
+{
+    const char *root = b->store_conf->storePathRootDir;
+    int r = retained_files_have_light(fs_real(), root, err);
+    if (r <= 0)
+        return r;
+    return err_set(err, ENOTSUP,
+                   "%s/retained has messages of lite topics, which tiered storage cannot serve. Start without "
+                   "tieredStoreEnable until they are read and have expired, or delete their topic",
+                   root);
 }
 
 int tiered_open(struct broker *b, struct err *err)
@@ -67,6 +83,8 @@ int tiered_open(struct broker *b, struct err *err)
                                    long_lived_expires_unread};
     if (!c->tieredStoreEnable)
         return 0;
+    if (check_retained(b, err))
+        return -1;
     b->tier = tier_new(&conf, &host, fs_real(), err);
     int r = b->tier ? tier_restore(b->tier, b->restores, err) : -1;
     b->restores = false;
