@@ -58,6 +58,8 @@ def where(case, is_final):
             agrees = not states.keys() & COMING - {"commit"}
         elif is_final and case.ends_as == "consumed" and case.trial.operation.drops_consumed and not case.outlives_log:
             agrees = states.keys() <= {"consumed", "removed"} or states["consumed"] >= promised
+        elif case.lives_as_retry and case.trial.operation.drops_consumed:  # it finds a retry only by way of its original
+            agrees = states.keys() <= COMING | {"deadLetter"}
         elif is_final and case.ends_as != "open":
             agrees = states[case.ends_as] >= promised
         else:

@@ -32,6 +32,7 @@ class Kind:
     queues = 1
     waits = False  # its messages are not in their topic yet, so they outlive the retention time of the log
     outlives_log = False  # its topic has a longer retention than the log
+    lives_as_retry = False  # its originals count as read, and only their retries are still owed
     is_long_lived = False  # commands have to keep even its consumed messages
     hidden = 0  # so many of its messages are purged, or expire as their topic says
     ends_as = "consumed"  # what the tools have to say of a delivered message: or "deadLetter", or "open" if it is not acknowledged

@@ -9,7 +9,7 @@ MAX_OFFSET = 30
 
 class Case(retry.Case):
     group_settings = dict(retryMaxTimes=0)  # the SDK cannot name a dead letter
-    waits = False
+    waits = lives_as_retry = False
     outlives_log = True  # until they are resent or purged
     ends_as = "deadLetter"
 

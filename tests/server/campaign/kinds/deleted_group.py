@@ -2,6 +2,7 @@
 
 from harness.protocols import patiently
 
+from ..ledger import Must
 from . import Kind
 
 DELETE_GROUP = 207
@@ -21,3 +22,7 @@ class Case(Kind):
         for address in self.homes():
             self.delete(address)
         patiently(self.create_group)  # without its offsets, so it gets all messages again
+
+    def excuse(self, operation):
+        for body in self.bodies("taken") if operation.drops_consumed else ():  # they were read, and the new group has no offsets yet
+            self.ledger.promise(body, Must.NOTHING)

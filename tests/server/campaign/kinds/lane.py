@@ -21,6 +21,7 @@ class Case(Kind):
 
     protocols = (*REMOTING, *GRPC, *HTTP)
     others = "libcrocket makes the requests of the column remoting"
+    lives_as_retry = True
     is_deleted = False
     failed = ()  # the bodies of the canary
 

@@ -44,3 +44,8 @@ class Case(dead_letter.Case):
             for run in json.loads(self.admin.at(broker, GET_RESENT, dict(consumerGroup=self.group))[2])["runs"]:
                 assert (run["from"], run["to"]) == (0, 1), f"other dead letters count as resent: {run}"
                 yield Message(self.topic, f"mark at {broker.name}")
+
+    def excuse(self, operation):
+        if self.marked and operation.drops_consumed:  # a dead letter stays only until it is resent, and its mark goes with it
+            for body in self.bodies("taken")[0], *(f"mark at {name}" for name in self.marked):
+                self.ledger.promise(body, Must.NOTHING)

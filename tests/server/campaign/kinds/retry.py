@@ -6,7 +6,7 @@ from . import GRPC, HTTP, REMOTING, Kind
 class Case(Kind):
     protocols = (*REMOTING, *GRPC, *HTTP)
     others = "libcrocket makes the requests of the column remoting"
-    waits = True
+    waits = lives_as_retry = True
     begun = False
 
     def begin(self):

@@ -10,6 +10,7 @@ class Row(Operation):
     has_traffic = False
     drops_consumed = True
     is_random = False
+    limit = "read messages and resent dead letters expire, and `crocket where` finds no retry whose original has expired"
 
     def run(self, trial):
         expire_log(trial)

@@ -10,6 +10,8 @@ from . import PEERS, TIER, expiry, replace
 class Row(expiry.Row):
     topologies = (PEERS,)
     is_planned = False
+    left_out = ("lite",)
+    limit = f"{expiry.Row.limit}; a broker with retained messages of lite topics refuses to start with tiered storage"
 
     def run(self, trial):
         super().run(trial)

@@ -11,7 +11,7 @@ ALL_GROUPS = 201
 class Row(expiry.Row):
     topologies = (SINGLE,)
     seconds = 40
-    limit = "with `--discard-retained` the discard journal has the retained messages that the log lacks"
+    limit = f"{expiry.Row.limit}; with `--discard-retained` the discard journal has the retained messages that the log lacks"
 
     def migrate(self, trial, *options):
         return trial.cluster.tool("migrate", "--back", "--retry-topic-v2", "--servers", "2", *options, check=False)
