@@ -3,7 +3,7 @@
 from harness.cluster import until
 from harness.protocols import patiently
 
-from ..flood import stored
+from ..flood import BEHIND_FILES_PER_S, FILES_PER_S, stored
 from . import flood, runtime
 
 
@@ -24,7 +24,7 @@ class Row(flood.Row):
         trial.cluster.tool("purge", "topic", "flood")
         until(lambda: not self.flood(trial, 1), 120, "the purge makes room")
         trial.wait_until_whole()
-        refusal = self.flood(trial, self.disk // 3)
+        refusal = self.flood(trial, self.disk // 3, speed=BEHIND_FILES_PER_S / FILES_PER_S)  # the pending messages are copied first
         assert not refusal, f"after the purge a send is refused: {refusal}"
         assert min(self.starts(trial)) > end, "the files of the pending messages are still there"
         assert stored(admin, patiently(lambda: admin.writer("consumed")), "consumed"), "a consumed message is gone before its time"
