@@ -3,7 +3,8 @@
 import json
 from pathlib import Path
 
-from harness.servers import exits, servers
+from harness.peers import name_servers, start_machine
+from harness.servers import START_S, exits, servers
 
 HARMLESS = "adminGrpcPort=18400\nproxyAdminEnabled=true\nproxyAdminRequireAuth=false\n"
 ADVICE = "proxyAdminRequireAuth no longer exists.*grpcAdminServerAuthEnable"
@@ -25,3 +26,10 @@ Path("proxy.json").write_text(json.dumps(dict(proxyAdminRequireAuth=True)))
 exits(1, ADVICE, "proxy -n 127.0.0.1:9876 -pc proxy.json --check-config")
 SAVED.write_text("proxyAdminRequireAuth=true\n")
 exits(1, ADVICE, f"{SERVER} --check-config")
+
+OF_MACHINE = Path("data1/broker-b/config/broker.properties")
+OF_MACHINE.parent.mkdir(parents=True)
+OF_MACHINE.write_text("proxyAdminRequireAuth=true\n")
+exits(1, ADVICE, f"server --peers {','.join(name_servers())} --namesrv-port 9871 --data data1 --check-config")
+machines = [start_machine(number) for number in (1, 2, 3)]
+assert machines[0].wait(START_S) == 1 and "proxyAdminRequireAuth no longer exists" in machines[0].log(), machines[0].log()

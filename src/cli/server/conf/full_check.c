@@ -1,6 +1,7 @@
 #include "cli/server/conf/server_conf_int.h"
 
 #include "broker/access/open.h"
+#include "cli/server/conf/cluster.h"
 #include "controller/peers.h"
 #include "message/delay_level.h"
 #include "net/tls/names.h"
@@ -85,7 +86,7 @@ int full_check(const struct server_conf *c, struct err *err)
     if (c->console_secret_file && c->console_port >= 0 && !has_users &&
         console_check_secret_file(c->console_secret_file, err))
         return -1;
-    if (check_certificate(c, err))
+    if (check_certificate(c, err) || (c->peers && cluster_check_changes(c, err)))
         return -1;
     return c->roles & SERVER_BROKER ? check_broker(c, err) : 0;
 }
