@@ -58,7 +58,7 @@ int shard_warn_of_trash(struct shard_change *s, struct err *err);
 /* Fails if a setting of the shard differs from the cluster's, and shard_give_keys would not fix it. model: a master of the
  * first machines; peers: their name servers. */
 int shard_check_settings(struct shard_change *s, const char *model, struct str peers, struct err *err);
-int shard_give_keys(struct shard_change *s, struct err *err);
+int shard_give_keys(struct shard_change *s, const char *model, struct err *err);
 /* Gives the shard the users, permissions and groups of the model. */
 int shard_give_tables(struct shard_change *s, const char *model, struct err *err);
 

@@ -249,7 +249,7 @@ static int give_all(struct shard_change *s, struct err *err)
     const char *model;
     if (shard_find_masters(s, err) || find_model(LIST_ENTRY(s, struct shard_addition, shard), &model, err))
         return -1;
-    return shard_give_keys(s, err) || shard_give_tables(s, model, err) ? -1 : 0;
+    return shard_give_keys(s, model, err) || shard_give_tables(s, model, err) ? -1 : 0;
 }
 
 /* Shards forward messages to each other, which they can once each has read the hosts. The new one can read them only after

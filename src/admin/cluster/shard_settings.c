@@ -32,15 +32,20 @@ static bool is_copied(const struct json *entry)
            !str_eqz(key, "brokerPermission") && !str_eqz(key, RMQ_CLOSED_KEY);
 }
 
-int shard_give_keys(struct shard_change *s, struct err *err)
+int shard_give_keys(struct shard_change *s, const char *model, struct err *err)
 {
     const struct json *keys = shared_keys(s, err);
-    if (keys == NULL || shard_refuse_sends(s, false, err)) /* as removeShard has left it */
+    struct str config;
+    if (keys == NULL || rmq_broker_config(&s->a->client, model, &config, err) ||
+        shard_refuse_sends(s, false, err)) /* as removeShard has left it */
         return -1;
-    JSON_EACH(entry, keys)
-        if (is_copied(entry) &&
-            shard_set_key(s, shard_text(s, json_text(entry->key)), shard_text(s, json_str(entry, "value")), err))
+    JSON_EACH(entry, keys) {
+        const char *key = shard_text(s, json_text(entry->key));
+        /* The cluster still lists a key that was set under an earlier release, even if its own brokers no longer have it. */
+        const bool exists = !str_is_null(rmq_config_value(config, key));
+        if (exists && is_copied(entry) && shard_set_key(s, key, shard_text(s, json_str(entry, "value")), err))
             return -1;
+    }
     return 0;
 }
 
