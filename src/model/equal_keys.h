@@ -9,6 +9,8 @@ enum equal_key_kind {
     EQUAL_AT_START, /* a shard has to start with the value, even if a command has set it for the cluster */
     EQUAL_AT_JOIN,  /* addShard copies the value if a command has set it for the cluster */
     EQUAL_ALWAYS,   /* the same, and the doctor also reports a difference, which syncSettings repairs */
+    /* The same, but not for brokers of RocketMQ and of 0.6.0: their defaults or meanings differ, and nobody has chosen that. */
+    EQUAL_ONCE_UPGRADED,
 };
 
 struct equal_key {

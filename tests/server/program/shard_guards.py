@@ -3,6 +3,7 @@
 
 import json
 import shutil
+from pathlib import Path
 
 from harness.machines import address, until
 from harness.servers import START_S, crocket, exits, printed, says, servers
@@ -23,6 +24,19 @@ def start_from(backup, shard):
     machines.start_all(TWO, shard)
 
 
+def keep_deleted_key():
+    """0.6.0 has this key, so an upgraded cluster can still list it among its settings."""
+    crocket("health --wait")
+    crocket("admin updateBrokerConfig -c DefaultCluster -k maxPopPollingSize -v 99999")
+    machines.stop_all(FIRST)
+    for number in FIRST:
+        path = Path(f"data{number}/namesrv/settings.json")
+        if path.exists():
+            path.write_text(path.read_text().replace('"broker":{"', '"broker":{"proxyAdminEnabled":{"value":"false","version":1},"'))
+    assert any("proxyAdminEnabled" in path.read_text() for path in Path().glob("data*/namesrv/settings.json"))
+    machines.start_all(FIRST)
+
+
 def is_refused(reason):
     exits(1, reason, ADD)
     assert len(masters()) == 3
@@ -30,6 +44,7 @@ def is_refused(reason):
 
 machines.begin(6)
 machines.start_all(FIRST)
+keep_deleted_key()
 machines.start_all(TWO, "two", flushDiskType="ASYNC_FLUSH")
 crocket("health --wait")
 crocket("create topic orders --queues 1")
@@ -50,6 +65,10 @@ is_refused("a clone or belong to another cluster")
 
 start_from(None, "two")
 crocket(ADD)
+crocket(f"admin updateBrokerConfig -b {address(4)}:10911 -k failUnconfirmedSends -v false")
+says("differ in key failUnconfirmedSends", "doctor")
+crocket("admin syncSettings --from broker-a")
+assert "failUnconfirmedSends" not in crocket("doctor", check=False).stdout
 crocket("create topic pinned --queues 1 --ordered")
 crocket("send orders --broker two-broker-a -m kept")
 says("two-broker-a", f"admin topicRoute -t orders -n {address(5)}:9876")
