@@ -4,6 +4,7 @@
 #include "client/admin/new_queues.h"
 #include "client/admin/plan/plan_topic_int.h"
 #include "client/admin/topic.h"
+#include "client/admin/versions.h"
 #include "message/topic_names.h"
 #include "model/attribute_copy.h"
 #include "model/retention.h"
@@ -20,13 +21,14 @@ static bool loses_perm(const struct plan *p, int bit)
     return false;
 }
 
-/* Returns whether the topic's messages stay until they are read, once the plan has run. RocketMQ's brokers let them expire. */
+/* Returns whether the topic's messages stay until they are read, once the plan has run. The brokers of RocketMQ and of
+ * 0.6.0 let them expire. */
 static bool will_keep_unread(struct plan *p)
 {
     PLAN_TARGETS(m, p)
         if (plan_retention_ms(&m->then) >= 0 || kv_table_i64(&m->then, "lite.topic.expiration") > 0)
             return false;
-    return planner_older_broker(p->planner) == NULL;
+    return rmq_older_broker(p->planner->client, p->planner->cluster, "0.7.0") == NULL;
 }
 
 /* Only routes have the permission: brokers do not check it on a send. */
