@@ -86,8 +86,8 @@ static bool skip_comment(struct json_parser *ps)
     size_t left = (size_t)(ps->end - start);
     const char *last = NULL;
     if (left >= 2 && start[1] == '/') {
-        last = memchr(start, '\n', left);
-        ps->p = last ? last + 1 : ps->end;
+        while (ps->p < ps->end && *ps->p != '\n' && *ps->p != '\r')
+            ps->p++;
         return true;
     }
     if (left >= 2 && start[1] == '*')

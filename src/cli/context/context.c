@@ -7,6 +7,7 @@
  */
 #include "cli/context/context.h"
 
+#include "base/file_text.h"
 #include "base/need.h"
 
 #include <errno.h>
@@ -63,9 +64,9 @@ static int load(struct contexts *all, struct err *err)
         return read_all(all, STR_LIT("{}"), err);
     if (rc)
         return err_sys(err, -rc, "cannot read the contexts in %s", all->path);
-    struct str text = arena_str(&all->arena, str_make(data, n));
+    struct str text, bytes = arena_str(&all->arena, str_make(data, n));
     free(data);
-    return read_all(all, text, err);
+    return file_text(bytes, all->path, &text, err) ? -1 : read_all(all, text, err);
 }
 
 int contexts_load(struct contexts *all, struct err *err)
