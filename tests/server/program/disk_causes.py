@@ -47,9 +47,9 @@ def send(topic, megabytes):
 
 
 print("other files")
-server = start("shared", 84)
-says("^  DISK +other files take 84 % of the disk", server.log)
-says("WARN.*other files take 84 % of the disk", server.log)
+server = start("shared", 84)  # the server measures while it creates its own files, so the share can be slightly lower
+says("^  DISK +other files take 8[34] % of the disk", server.log)
+says("WARN.*other files take 8[34] % of the disk", server.log)
 await_finding("disk-other-files", "other files take 8")
 assert "purge" not in output("doctor")
 os.remove("shared/other")
