@@ -14,14 +14,18 @@ static const char *count_text(const struct plan *p, int64_t n)
     return text ? text : "unknown";
 }
 
+/* Returns false if it is not known what the group has not read. */
+static bool find_unread(const struct plan *p, struct str group, struct str topic, struct rmq_progress *out)
+{
+    struct err why;
+    return rmq_group_unread(p->planner->client, group, topic, out, &why) == 0 || why.code == ERR_RESP(TOPIC_NOT_EXIST);
+}
+
 /* Returns -1 if it is not known. */
 static int64_t count_unread(const struct plan *p, struct str group, struct str topic)
 {
     struct rmq_progress progress;
-    struct err why;
-    if (rmq_group_unread(p->planner->client, group, topic, &progress, &why) && why.code != ERR_RESP(TOPIC_NOT_EXIST))
-        return -1;
-    return rmq_progress_lag(&progress).messages;
+    return find_unread(p, group, topic, &progress) ? rmq_progress_lag(&progress).messages : -1;
 }
 
 struct str plan_unread_by_groups(const struct plan *p)
@@ -42,9 +46,7 @@ struct str plan_unread_by_groups(const struct plan *p)
 static bool has_unread_older_than(const struct plan *p, struct str group, int64_t age_ms)
 {
     struct rmq_progress progress;
-    struct err why;
-    if (rmq_group_unread(p->planner->client, group, str_from(p->name), &progress, &why) &&
-        why.code != ERR_RESP(TOPIC_NOT_EXIST))
+    if (!find_unread(p, group, str_from(p->name), &progress))
         return true;
     for (size_t i = 0; i < progress.count; i++)
         if (progress.queues[i].waits_ms > age_ms)
