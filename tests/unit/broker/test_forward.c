@@ -100,23 +100,35 @@ static void a_message_comes_from_the_client(void **state)
     assert_memory_equal(v.m.born_host.addr, &client.sin_addr, 4);
 }
 
-static void requests_wait_in_order_for_a_master_that_is_not_ready(void **state)
+static void begin_send(void)
 {
-    pass_on(&next, &former); /* it still follows */
-    for (int i = 0; i < 20; i++)
-        client_send(to_former, REQ_SEND_MESSAGE_V2, STR_LIT("x"),
-                    (const char *const[]){"a", "PG", "b", "T", "c", "TBW102", "d", "4", "e",     "0", "f",     "0", "g",
-                                          "1", "h",  "0", "i", "",  "j",      "0", "k", "false", "m", "false", NULL});
-    thread_sleep_ms(50);
-    backend_follow(next.backend, NULL);
-    for (int i = 0; i < 20; i++) {
+    client_send(to_former, REQ_SEND_MESSAGE_V2, STR_LIT("x"),
+                (const char *const[]){"a", "PG", "b", "T", "c", "TBW102", "d", "4", "e",     "0", "f",     "0", "g",
+                                      "1", "h",  "0", "i", "",  "j",      "0", "k", "false", "m", "false", NULL});
+}
+
+/* The answers may come in any order: a send that is on the disk already is answered before those that wait for it. */
+static void expect_stored_in_order(int sends)
+{
+    int32_t first = to_former->opaque - sends + 1;
+    for (int i = 0; i < sends; i++) {
         char offset[12];
-        snprintf(offset, sizeof offset, "%d", i);
         client_receive(to_former);
         assert_int_equal(to_former->answer.code, RESP_SUCCESS);
-        assert_int_equal(to_former->answer.opaque, to_former->opaque - 19 + i);
+        snprintf(offset, sizeof offset, "%d", to_former->answer.opaque - first);
         expect_field(to_former, "queueOffset", offset);
     }
+}
+
+static void requests_wait_in_order_for_a_master_that_is_not_ready(void **state)
+{
+    enum { SENDS = 20 };
+    pass_on(&next, &former); /* it still follows */
+    for (int i = 0; i < SENDS; i++)
+        begin_send();
+    thread_sleep_ms(50);
+    backend_follow(next.backend, NULL);
+    expect_stored_in_order(SENDS);
 }
 
 static int32_t commit(struct client *c, const char *offset)
@@ -139,13 +151,6 @@ static void positions_go_to_the_master(void **state)
     assert_int_equal(commit(to_former, "3"), RESP_SUCCESS);
     assert_int_equal(position(&former), -1);
     assert_int_equal(position(&next), 3);
-}
-
-static void begin_send(void)
-{
-    client_send(to_former, REQ_SEND_MESSAGE_V2, STR_LIT("x"),
-                (const char *const[]){"a", "PG", "b", "T", "c", "TBW102", "d", "4", "e",     "0", "f",     "0", "g",
-                                      "1", "h",  "0", "i", "",  "j",      "0", "k", "false", "m", "false", NULL});
 }
 
 static void begin_commit(const char *offset)
@@ -258,14 +263,7 @@ static void new_sends_do_not_overtake_those_that_have_waited(void **state)
     backend_follow(former.backend, NULL);
     for (int i = 0; i < EACH; i++)
         begin_send();
-    int32_t first = to_former->opaque - 2 * EACH + 1;
-    for (int i = 0; i < 2 * EACH; i++) {
-        char offset[12];
-        client_receive(to_former);
-        assert_int_equal(to_former->answer.code, RESP_SUCCESS);
-        snprintf(offset, sizeof offset, "%d", to_former->answer.opaque - first);
-        expect_field(to_former, "queueOffset", offset);
-    }
+    expect_stored_in_order(2 * EACH);
 }
 
 /* ---- a master whose answers the test gives ---- */
