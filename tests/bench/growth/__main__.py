@@ -22,7 +22,7 @@ WORLDS: dict[str, type[World]] = {
     "topics": Topics, "replica": Replica, "groups": Groups, "lite": LiteTopics, "pops": Pops, "transactions": Transactions, "members": Members,
     "brokers": Brokers,
 }
-REPEATS, SLOW_REPEATS = 20, 3
+REPEATS, SLOW_REPEATS, SERIES = 20, 3, 3
 LIMIT = 1.5
 # The short form notices what visits everything, not what becomes a little slower.
 SHORT_LIMIT = 3.0
@@ -59,6 +59,17 @@ def least_of(row: Row, short: bool) -> float:
     return least
 
 
+def cost_of(row: Row, world: World, allowed: float) -> float:
+    """One save of the server's tables can outlast a whole series of quick measurements. So a series above `allowed` is repeated at rest."""
+    least = least_of(row, world.short)
+    for _ in range(0 if row.slow else SERIES - 1):
+        if least <= allowed:
+            break
+        world.settle()
+        least = min(least, least_of(row, world.short))
+    return least
+
+
 def measure(name: str, table: Table, arguments: argparse.Namespace) -> None:
     """Fills a server step by step, and measures all rows after each."""
     kind = WORLDS[name]
@@ -79,7 +90,8 @@ def measure(name: str, table: Table, arguments: argparse.Namespace) -> None:
             world.settle()
             before = world.watched().rounds()
             for row, found in zip(rows, values, strict=True):
-                found.append(least_of(row, arguments.short))
+                allowed = table.limit * max(found[0], row.least) if found else math.inf
+                found.append(cost_of(row, world, allowed))
             rounds.append(longest_round(before, world.watched().rounds()) * 1000)
             memory.append(world.watched().memory() / 1e6)
     finally:
