@@ -12,6 +12,7 @@
 #include <assert.h>
 #include <errno.h>
 #include <inttypes.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -155,8 +156,11 @@ static int add_entry(struct recovery *r, struct cq *q, const struct store_entry 
     if (e->queue_offset > QUEUE_OFFSET_MAX)
         return 1;
     bool continues = e->queue_offset == cq_next(q) || store_follows_batch(r->s, q, e->queue_offset);
-    if (!continues && (lacks_entries(r, q, e->queue_offset) || is_stale(r, q, e)))
+    if (!continues && (lacks_entries(r, q, e->queue_offset) || is_stale(r, q, e))) {
+        snprintf(r->misfit_queue, sizeof r->misfit_queue, "%.*s/%d", STR_ARG(cq_topic(q)), cq_id(q));
+        r->misfit = e->physical_offset;
         return 1;
+    }
     if (!continues && has_wrong_offset(r, q, e))
         return 0; /* the next record leaves a blank entry in its place, which readers see as damage */
     /* Messages behind the durable part of the log become visible only after its end is found. */
@@ -404,6 +408,7 @@ int store_recover(struct store *s, struct err *err)
                            .dispatched = -1,
                            .again = -1,
                            .torn = -1,
+                           .misfit = -1,
                            .begun_ms = clock_mono_ms()};
     r->progress_at = r->begun_ms + PROGRESS_MS;
     int result = 0;

@@ -113,10 +113,17 @@ static bool was_durable_by_time(const struct recovery *r, int64_t time)
     return c->lost || (time >= r->last_time && time < checkpoint_min_time(c));
 }
 
-static int fail_damaged(struct store *s, int64_t end, struct err *err)
+static int fail_damaged(const struct recovery *r, int64_t end, struct err *err)
 {
+    struct store *s = r->s;
     char path[FS_PATH_SIZE];
     clog_file_path(s->log, end, path, sizeof path);
+    if (r->misfit == end) /* no CRC covers the queue offset of a record, so either file can be wrong */
+        return err_set(err, EILSEQ,
+                       "consume queue %s or the commit log is damaged: the message at position %" PRId64
+                       " of %s does not continue that queue; run 'crocket store check' on the directory. If it finds "
+                       "problems only in consume queues, 'crocket store repair --rebuild' mends them",
+                       r->misfit_queue, end % clog_segment_size(s->log), path);
     return err_set(
         err, EILSEQ,
         "the commit log is damaged: %s has no valid message at position %" PRId64
@@ -134,8 +141,9 @@ static bool is_replicated(const struct store *s)
 
 /* Keeps what is cut off in the trash, and remembers it for the discard journal. A power failure can leave intact
  * records behind one that was never synced, but it can also lose the sync mark: they may have been acknowledged. */
-static int keep_cut_end(struct store *s, struct log_remains *m, struct err *err)
+static int keep_cut_end(const struct recovery *r, struct log_remains *m, struct err *err)
 {
+    struct store *s = r->s;
     struct trash t = trash_of(&s->conf, s->fs);
     struct cut_end *cut = &m->cut;
     int64_t synced = s->sync_mark.offset;
@@ -155,7 +163,7 @@ static int keep_cut_end(struct store *s, struct log_remains *m, struct err *err)
         LOG(LOG_WARN, "store", "%s", err->text);
     s->lost_synced = synced > cut->from;
     if (s->lost_synced && m->intact > 0 && kept == 0) /* the other replicas may be lost, too */
-        return fail_damaged(s, cut->from, err);
+        return fail_damaged(r, cut->from, err);
     if (!loses)
         return 0;
     LOG(LOG_WARN, "store",
@@ -175,10 +183,10 @@ static int check_after_crash(struct recovery *r, int64_t end, struct err *err)
         return -1;
     /* Without intact records behind the damage, refusing to start would save nothing. */
     if (end < s->sync_mark.offset && m.intact > 0 && !is_replicated(s))
-        return fail_damaged(s, end, err);
+        return fail_damaged(r, end, err);
     if (!s->ckpt.have_marks && was_durable_by_time(r, m.first_time))
-        return fail_damaged(s, end, err);
-    return keep_cut_end(s, &m, err);
+        return fail_damaged(r, end, err);
+    return keep_cut_end(r, &m, err);
 }
 
 int recovery_check_end(struct recovery *r, int64_t end, struct err *err)
@@ -186,12 +194,12 @@ int recovery_check_end(struct recovery *r, int64_t end, struct err *err)
     struct store *s = r->s;
     bool later_file = false;
     if (s->ckpt.have_marks && end < s->ckpt.log_mark)
-        return fail_damaged(s, end, err);
+        return fail_damaged(r, end, err);
     if (s->after_crash)
         return check_after_crash(r, end, err);
     if (s->ckpt.have_marks)
         return 0;
     if (find_later_file(s, end, &later_file, err))
         return -1;
-    return later_file || end < queues_dispatched(s) ? fail_damaged(s, end, err) : 0;
+    return later_file || end < queues_dispatched(s) ? fail_damaged(r, end, err) : 0;
 }

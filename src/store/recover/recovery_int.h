@@ -22,6 +22,9 @@ struct recovery {
     int64_t again;
     /* Offset of the last record read if it ends in zeros, because writing it was interrupted; otherwise -1. */
     int64_t torn;
+    /* The last queue that an intact record did not continue, as TOPIC/ID, and the log offset of that record. */
+    char misfit_queue[300];
+    int64_t misfit;
     bool anew; /* some queues are rebuilt although the checkpoint declares them durable */
     int64_t records, last_time;
     int64_t persist_at, progress_at, begun_ms;

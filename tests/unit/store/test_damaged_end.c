@@ -129,6 +129,28 @@ static void records_behind_synced_damage_are_kept(void **state)
     fixture_expect(&f, "T", 0, VICTIM + 1, MESSAGES);
 }
 
+static void a_damaged_queue_is_named(void **state)
+{
+    enum { ENTRY = 20, WRITTEN = 30 };
+    uint8_t first[10 * ENTRY];
+    start();
+    put(0, VICTIM);
+    flusher_step(f.s);
+    checkpointer_step(f.s, true);
+    put(VICTIM, WRITTEN);
+    flusher_step(f.s);
+    kill_store();
+    /* The disk has written old entries to the wrong place. */
+    int fd = f.fs->open(f.fs, "/store/consumequeue/T/0/00000000000000000000", FS_WRITE);
+    assert_int_equal(fs_read_all(f.fs, fd, first, sizeof first, 0), 0);
+    assert_int_equal(fs_write_all(f.fs, fd, first, sizeof first, VICTIM * ENTRY), 0);
+    f.fs->close(f.fs, fd);
+    expect_refusal("consume queue T/0");
+    repair(REPAIR_REBUILD);
+    start();
+    fixture_expect(&f, "T", 0, 0, WRITTEN);
+}
+
 enum { BEFORE_CUT = MESSAGES - 10 };
 
 static void delete_behind_damage(void)
@@ -359,6 +381,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(records_behind_synced_damage_are_kept, setup, teardown),
+        cmocka_unit_test_setup_teardown(a_damaged_queue_is_named, setup, teardown),
         cmocka_unit_test_setup_teardown(without_proof_they_go_to_the_trash, setup, teardown),
         cmocka_unit_test_setup_teardown(a_deletion_behind_the_cut_is_undone, setup, teardown),
         cmocka_unit_test_setup_teardown(a_rebuild_in_the_background_does_not_end_without_the_undeleted_queues, setup,
