@@ -74,16 +74,17 @@ static int read_footer(const struct fs *fs, int fd, struct part_footer *footer, 
     return e;
 }
 
-static bool file_has_light(const struct fs *fs, const char *path)
+/* A part with a damaged footer serves nobody, with or without a bucket. One that cannot be read now may do so later. */
+static int file_has_light(const struct fs *fs, const char *path, struct err *err)
 {
     struct part_footer footer = {0};
     bool has_light = false;
-    int fd = fs->open(fs, path, FS_READ);
-    if (fd < 0)
-        return false;
-    (void)read_footer(fs, fd, &footer, &has_light);
-    fs->close(fs, fd);
+    int fd = fs->open(fs, path, FS_READ), e = fd < 0 ? fd : read_footer(fs, fd, &footer, &has_light);
+    if (fd >= 0)
+        fs->close(fs, fd);
     part_footer_free(&footer);
+    if (e && e != -EILSEQ)
+        return err_sys(err, -e, "cannot read %s", path);
     return has_light;
 }
 
@@ -91,11 +92,11 @@ int retained_files_have_light(const struct fs *fs, const char *store, struct err
 {
     struct retained_file *files;
     size_t n;
-    bool have = false;
+    int have = 0;
     if (retained_files_list(fs, store, &files, &n, err))
         return -1;
-    for (size_t i = 0; !have && i < n; i++)
-        have = file_has_light(fs, files[i].path);
+    for (size_t i = 0; have == 0 && i < n; i++)
+        have = file_has_light(fs, files[i].path, err);
     free(files);
     return have;
 }

@@ -22,7 +22,7 @@ int retained_files_list(const struct fs *fs, const char *store, struct retained_
  * damage, ENOENT if the file is gone. */
 int retained_file_read(const struct fs *fs, const struct retained_file *f, struct part_footer *footer,
                        uint8_t **records, struct err *err);
-/* Returns 1 if a readable part has messages of light message queues, such as lite topics, 0 if none has, or -1 with err. */
+/* Returns 1 if a part has messages of light message queues, such as lite topics, 0 if none has, or -1 with err. */
 int retained_files_have_light(const struct fs *fs, const char *store, struct err *err);
 
 /* For store_dump_sink.older. */

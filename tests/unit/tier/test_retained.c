@@ -252,6 +252,27 @@ static void the_log_file_stays_until_its_part_is_written(void **state)
     end(&k);
 }
 
+static int fail_to_open(const struct fs *fs, const char *path, int flags)
+{
+    return -EIO;
+}
+
+static void an_unreadable_part_may_have_lite_messages(void **state)
+{
+    struct kept k;
+    struct err err;
+    make(&k, 1);
+    put(&k, "L", 0, 100);
+    fill(&k);
+    clean(&k);
+    assert_int_equal(retained_files_have_light(k.f.fs, "/store", &err), 0);
+    struct fs failing = *k.f.fs;
+    failing.open = fail_to_open;
+    assert_int_equal(retained_files_have_light(&failing, "/store", &err), -1);
+    assert_non_null(strstr(err.text, "cannot read /store/retained/"));
+    end(&k);
+}
+
 static void readers_wait_for_a_missing_part(void **state)
 {
     struct kept k;
@@ -877,6 +898,7 @@ int main(void)
         cmocka_unit_test(nothing_exists_until_it_is_needed),
         cmocka_unit_test(the_power_fails_at_any_moment),
         cmocka_unit_test(the_log_file_stays_until_its_part_is_written),
+        cmocka_unit_test(an_unreadable_part_may_have_lite_messages),
         cmocka_unit_test(readers_wait_for_a_missing_part),
         cmocka_unit_test(parts_expire_and_holes_are_no_damage),
         cmocka_unit_test(deletions_apply_to_parts),
