@@ -52,6 +52,8 @@ int plan_refuse(struct plan *p, enum plan_risk risk, struct err *err, const char
     __attribute__((format(printf, 4, 5)));
 /* Returns a broker that is not Crocket's; NULL if there is none. */
 const char *planner_older_broker(struct planner *r);
+/* The same for a broker that has no streams yet, and lets unread messages expire. */
+const char *planner_broker_before_0_7(struct planner *r);
 struct request;
 /* Sends a change that has no effect, so there is nothing to ask the user. */
 int planner_probe(struct planner *r, const char *address, const struct request *nothing, struct err *err);

@@ -4,7 +4,6 @@
 #include "client/admin/new_queues.h"
 #include "client/admin/plan/plan_topic_int.h"
 #include "client/admin/topic.h"
-#include "client/admin/versions.h"
 #include "message/topic_names.h"
 #include "model/attribute_copy.h"
 #include "model/retention.h"
@@ -28,7 +27,7 @@ static bool will_keep_unread(struct plan *p)
     PLAN_TARGETS(m, p)
         if (plan_retention_ms(&m->then) >= 0 || kv_table_i64(&m->then, "lite.topic.expiration") > 0)
             return false;
-    return rmq_older_broker(p->planner->client, p->planner->cluster, "0.7.0") == NULL;
+    return planner_broker_before_0_7(p->planner) == NULL;
 }
 
 /* Only routes have the permission: brokers do not check it on a send. */
