@@ -8,7 +8,8 @@ rolling-restart only restarts one machine after the other. planned-restart runs 
 client share jobs of 70 s. Its cells also fail if a send fails (except with Rust), or a job overlaps with itself or with the next one of its key.
 
 unplugged is a dead node of Kubernetes, with --balancer silent: the SDKs' endpoint is a service, and the brokers have names and default
-settings. Sends and deliveries have to go on while the machine is away, except the ordered sends of Node.js.
+settings. Sends and deliveries have to go on while the machine is away, except the ordered ones of Node.js: its producer and
+its push consumer keep the first address that they have learned for a queue.
 With --set grpcBehindBalancer=true the cells fail.
 """
 
@@ -350,7 +351,8 @@ def measure(options, column, names, folder):
             lines[-1] += JOBS_ROW.format(*jobs[row].figures())
             wrong[row] += jobs[row].faults((plain, ordered))
         if column == UNPLUGGED:
-            sends = sends[:1] if row == "node" else sends
+            if row == "node":
+                sends, waits = sends[:1], waits[:1]
             wrong[row] += ["it waits for the machine"] * (max(*sends, *waits) > UNPLUGGED_S - 10)
         if max(sends) > allowed_pause_s(row, column, options.balancer) or max(waits) > allowed_wait_s(row, column):
             missed.append(f"{column}, {row}: a send took {max(sends):.0f} s, and a delivery {max(waits):.0f} s")
