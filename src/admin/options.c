@@ -26,8 +26,8 @@ struct str admin_text(struct admin *a, const char *name)
 static int read_bytes(FILE *f, const char *name, struct buf *bytes, struct err *err)
 {
     char block[4096];
-    for (size_t n; bytes->len <= FILE_MAX && (n = fread(block, 1, sizeof block, f)) > 0;)
-        buf_add(bytes, block, n);
+    while (bytes->len <= FILE_MAX && !feof(f) && !ferror(f))
+        buf_add(bytes, block, fread(block, 1, sizeof block, f));
     if (ferror(f))
         return err_sys(err, errno, "cannot read %s", name);
     return bytes->len > FILE_MAX ? err_sys(err, EFBIG, "cannot read %s", name) : 0;

@@ -72,9 +72,9 @@ int saved_file_replace(const char *path, const struct buf *text)
     mode_t mode = old.st_mode & 0777;
     /* Links are not followed, since root may do this in a folder that belongs to another user. */
     int fd = open(path, O_RDONLY | O_NOFOLLOW | O_CLOEXEC);
-    if (fchown(fd, old.st_uid, old.st_gid) && fchown(fd, (uid_t)-1, old.st_gid))
+    if (fd >= 0 && fchown(fd, old.st_uid, old.st_gid) && fchown(fd, (uid_t)-1, old.st_gid))
         mode = (mode & ~(mode_t)070) | (mode & 07) << 3;
-    if (fchmod(fd, mode))
+    if (fd < 0 || fchmod(fd, mode))
         LOG(LOG_WARN, "server", "only the owner can read %s now: its mode could not be kept: %s", path,
             strerror(errno));
     if (fd >= 0)

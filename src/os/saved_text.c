@@ -23,10 +23,9 @@ int saved_text_load(struct buf *out, const char *path, struct err *err)
     struct buf bytes = {0};
     FILE *f = fopen(path, "rb");
     uint8_t part[4096];
-    size_t n = 0;
     int failed = f == NULL;
-    while (f && bytes.len <= SAVED_TEXT_MOST && (n = fread(part, 1, sizeof part, f)) > 0)
-        buf_add(&bytes, part, n);
+    while (f && bytes.len <= SAVED_TEXT_MOST && !feof(f) && !ferror(f))
+        buf_add(&bytes, part, fread(part, 1, sizeof part, f));
     if (failed || ferror(f))
         failed = err_sys(err, errno, "cannot read %s", path);
     else if (bytes.len > SAVED_TEXT_MOST)

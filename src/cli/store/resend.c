@@ -124,7 +124,7 @@ static int send_lines(void *arg, struct err *err)
 {
     struct store_resend *r = arg;
     const struct import_line *l = r->lines, *end = l + r->line_count;
-    struct err why;
+    struct err why = {0};
     while (l < end && (l->is_stored || send_topic(r, l->topic, &why) == 0))
         l++;
     while (l < end && l->is_stored)

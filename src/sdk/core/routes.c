@@ -288,7 +288,7 @@ static void tell_waiting(struct core_topic *t, const crocket_error *why, int64_t
         route_wait_no_more(w);
         w->fn(w, r, why);
     }
-    route_drop(r);
+    route_drop(r); /* NOLINT(clang-analyzer-core.StackAddressEscape): `told` is empty now */
 }
 
 /* Returns the time until the route is requested again. */
