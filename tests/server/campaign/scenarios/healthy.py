@@ -180,6 +180,7 @@ def work(options: argparse.Namespace) -> int:
         Keeper(machine).start()
     until(cluster.is_whole, START_S, "the cluster starts")
     cluster.admin("updateTopic", "-c", "DefaultCluster", "-t", "orders")
+    cluster.admin("updateBrokerConfig", "-c", "DefaultCluster", "-k", "transactionCheckMax", "-v", "2147483647")  # an upgrade step of the changelog
     clients = Clients(cluster)
     asked = Faces(cluster, options.prometheus)
     until(lambda: "data" in fetch(f"http://{PROMETHEUS}/api/v1/alerts"), START_S, "Prometheus starts")
