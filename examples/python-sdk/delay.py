@@ -1,5 +1,6 @@
 """Delay: a message that consumers get 3 seconds after it was sent."""
 
+import math
 import time
 from queue import Queue
 
@@ -21,7 +22,7 @@ producer.startup()
 message = Message()
 message.topic = "python-delay"
 message.body = b"remind me"
-message.delivery_timestamp = int(time.time()) + 3
+message.delivery_timestamp = math.ceil(time.time()) + 3  # this client takes whole seconds
 producer.send(message)
 sent = time.monotonic()
 print("sent with a delay of 3 s")
