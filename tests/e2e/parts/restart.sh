@@ -53,6 +53,8 @@ part_restart() {
     features_over kill "$1" "$1" kill
     if [ "$1" != oracle ]; then
         features_over switch oracle "$1" from-java
+        # Without this step of docs/migration.md, Java's broker never reads the retries that were waiting at the switch.
+        RESTART_SETTINGS="$RESTART_SETTINGS enableRetryTopicV2=true"
         features_over switch "$1" oracle to-java
     fi
 }
