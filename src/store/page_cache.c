@@ -45,7 +45,6 @@ struct dropping {
     const char *dir;
     int depth;
     uint64_t synced; /* device that was synced last */
-    bool any_synced;
 };
 
 static int drop_file(struct dropping *d, const char *path)
@@ -56,11 +55,10 @@ static int drop_file(struct dropping *d, const char *path)
     if (fd < 0)
         return fd;
     int r = fs->fstat(fs, fd, &st);
-    if (r == 0 && (!d->any_synced || st.device != d->synced)) {
+    if (r == 0 && st.device != d->synced) {
         /* Dirty pages cannot be dropped. If writing them fails, they are clean as well. */
         (void)fs->sync_all(fs, fd);
         d->synced = st.device;
-        d->any_synced = true;
     }
     if (r == 0)
         fs->dontneed(fs, fd, 0, st.size);
@@ -108,7 +106,11 @@ int page_cache_check(struct store *s, struct err *err)
         LOG(LOG_WARN, "store", "the last %s ended with a disk error: recovering from the disk, not from the page cache",
             size == LOCK_SYNC_FAILED ? "run" : "start");
     s->lost_power |= size == LOCK_SYNC_FAILED;
-    struct dropping d = {.fs = s->fs};
+    /* The lock file is open already, so its next sync would report the old error again, and fail this start. */
+    struct fs_stat lock = {0};
+    (void)s->fs->sync_all(s->fs, s->lock_fd);
+    (void)s->fs->fstat(s->fs, s->lock_fd, &lock);
+    struct dropping d = {.fs = s->fs, .synced = lock.device};
     struct str rest = str_from(s->conf.storePathCommitLog ? s->conf.storePathCommitLog : ""), folder;
     int r = drop_folder(&d, str_from(s->conf.storePathRootDir), err);
     while (r == 0 && str_split(&rest, ',', &folder))

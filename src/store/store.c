@@ -449,8 +449,10 @@ int store_mark_running(struct store *s, struct err *err)
     store_abort_text(text);
     /* A directory that was just restored or copied may be only in memory, and new messages are lost with it. */
     int r = clog_max(s->log) > 0 ? s->fs->sync_all(s->fs, s->lock_fd) : 0;
-    if (r)
+    if (r) {
+        page_cache_note_failed_start(s, -r);
         return err_sys(err, -r, "cannot sync the file system of %s", s->conf.storePathRootDir);
+    }
     /* A clean stop has left a text in the abort file. It must be replaced durably. */
     r = write_abort(s, text, s->abort_file == ABORT_SHARED);
     if (r == 0)

@@ -115,6 +115,53 @@ static void what_the_start_cuts_off_is_in_the_trash(void **state)
     fs_sim_free(disk);
 }
 
+/* Linux reports an old write error to the first syncfs of each descriptor that was opened before anybody had seen it. At a
+ * start, that is the lock file's. */
+static struct {
+    struct fs plain;
+    int lock_fd;
+    bool is_pending;
+} old_error;
+
+static int open_before_error(const struct fs *fs, const char *path, int flags)
+{
+    int fd = old_error.plain.open(fs, path, flags);
+    if (strcmp(path, "/store/lock") == 0 && (flags & FS_CREATE))
+        old_error.lock_fd = fd;
+    return fd;
+}
+
+static int sync_all_with_old_error(const struct fs *fs, int fd)
+{
+    int r = old_error.plain.sync_all(fs, fd);
+    if (fd != old_error.lock_fd || !old_error.is_pending)
+        return r;
+    old_error.is_pending = false;
+    return -ENOSPC;
+}
+
+static void the_error_of_the_last_run_does_not_fail_the_start(void **state)
+{
+    struct fs_sim *disk = fs_sim_new(1);
+    struct fs fs = old_error.plain = *fs_sim_fs(disk);
+    struct fixture f = {.fs = &fs};
+    fs.open = open_before_error;
+    fs.sync_all = sync_all_with_old_error;
+    fixture_conf(&f.conf, "/store");
+    open_on(&f);
+    int64_t acknowledged = produce(&f);
+    store_note_failed_sync(f.s);
+    kill_store(&f, disk);
+    fs_sim_die(disk);
+    old_error.is_pending = true;
+    open_on(&f);
+    assert_false(old_error.is_pending);
+    fixture_expect(&f, "T", 0, 0, acknowledged);
+    fixture_close(&f);
+    conf_free(&store_conf_table, &f.conf);
+    fs_sim_free(disk);
+}
+
 static int drops;
 
 static void count_drop(const struct fs *fs, int fd, int64_t at, int64_t n)
@@ -137,6 +184,31 @@ static void a_start_after_a_kill_keeps_the_page_cache(void **state)
     open_on(&f);
     assert_int_equal(drops, 0);
     assert_false(store_lost_power(f.s));
+    fixture_close(&f);
+    conf_free(&store_conf_table, &f.conf);
+    fs_sim_free(disk);
+}
+
+/* Pages that could not be written are clean, so the next sync would succeed without them. */
+static void a_start_whose_sync_has_failed_makes_the_next_read_the_disk(void **state)
+{
+    struct fs_sim *disk = fs_sim_new(1);
+    struct fs fs = *fs_sim_fs(disk);
+    struct fixture f = {.fs = &fs};
+    struct err err;
+    fs.dontneed = count_drop;
+    fixture_conf(&f.conf, "/store");
+    open_on(&f);
+    produce(&f);
+    fixture_close(&f);
+    fixture_open(&f, false);
+    fs_sim_fail(disk, FS_SIM_SYNC, 1, EIO);
+    assert_int_equal(store_mark_running(f.s, &err), -1);
+    kill_store(&f, disk);
+    fs_sim_die(disk);
+    drops = 0;
+    open_on(&f);
+    assert_true(drops > 0);
     fixture_close(&f);
     conf_free(&store_conf_table, &f.conf);
     fs_sim_free(disk);
@@ -208,7 +280,9 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(what_is_acknowledged_after_the_restart_survives),
         cmocka_unit_test(what_the_start_cuts_off_is_in_the_trash),
+        cmocka_unit_test(the_error_of_the_last_run_does_not_fail_the_start),
         cmocka_unit_test(a_start_after_a_kill_keeps_the_page_cache),
+        cmocka_unit_test(a_start_whose_sync_has_failed_makes_the_next_read_the_disk),
         cmocka_unit_test(a_start_syncs_what_was_copied_into_the_store),
         cmocka_unit_test(a_stop_with_a_failed_write_loses_no_key),
     };
