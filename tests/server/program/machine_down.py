@@ -57,7 +57,7 @@ def is_one_finding(found):
 
 def tells_of_the_machine(among):
     until(lambda: is_one_finding(get("health")), 90, "the console has one finding")
-    text = exits(1, rf"\APROBLEM +{DOWN}\n +Start its server.*\n( +- .*\n)+\Z", "doctor", 30)
+    text = exits(1, rf"\APROBLEM +{DOWN}\n +Start its server.*\n( +- .*\n)+Who can connect: .*\n\Z", "doctor", 30)
     found = json.loads(crocket("doctor --json", check=False).stdout)
     assert is_one_finding(found) and {among, "no-redundancy"} <= {one["name"] for one in found["findings"]}, found
     assert re.search("- .*name server 127.0.0.1:9871", text), text
