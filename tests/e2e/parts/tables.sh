@@ -31,9 +31,11 @@ tables_run() {
     step "tables: a broker with $1 topics and $(($1 * $2)) positions is master" \
         wait_until 120 grep -q 'this broker is master of tables now' "$dir/0.log" || return
     step "tables: it gets $3 users" tables_client users "$NAMESRV_PORT" "$3"
-    tables_broker 1
-    tables_broker 2
-    step 'tables: changes do not wait for the first copies of all that' tables_client change "$CROCKET" "$NAMESRV_PORT" || return
+    # One after the other: a master that knows two replicas confirms no change until one of them is in sync.
+    for i in 1 2; do
+        tables_broker $i
+        step "tables: changes do not wait for replica $i's first copy of all that" tables_client change "$CROCKET" "$NAMESRV_PORT" $((i + 1)) || return
+    done
     # shellcheck disable=SC2086
     step 'tables: all brokers have all positions' tables_client count $(($1 * $2)) $ports
     step 'tables: a planned change of master loses no position' tables_client switch "$CROCKET" "$NAMESRV_PORT"

@@ -3,7 +3,7 @@
 
 client.py write DIR TOPICS GROUPS            configuration files of a broker, as it would save them
 client.py users NAMESRV COUNT                creates users
-client.py change CROCKET NAMESRV             creates topics at the master until all three brokers are in sync
+client.py change CROCKET NAMESRV BROKERS     creates topics at the master until that many brokers are in sync
 client.py count POSITIONS PORT...            each of these brokers has that many positions
 client.py switch CROCKET NAMESRV             a planned change of master does not lose the last position
 client.py death NAMESRV PORT=PID...          kills the master: positions are at most a second old
@@ -115,20 +115,20 @@ def users(namesrv: int, count: int) -> None:
         sys.exit(f"{len(failed)} users were not created")
 
 
-def change(crocket: str, namesrv: int) -> None:
+def change(crocket: str, namesrv: int, brokers: int) -> None:
     """Administrators' changes do not wait for the copy of everything that a new replica makes."""
     connection, longest, number = connect(master(namesrv)), 0.0, 0
 
     def in_sync() -> bool:
         nonlocal longest, number
         began, number = time.monotonic(), number + 1
-        create_topic(connection, f"new-{number}")
+        create_topic(connection, f"new-{brokers}-{number}")
         longest = max(longest, time.monotonic() - began)
         shown = subprocess.run([*command, "-b", "tables"], stdout=subprocess.PIPE, text=True, check=False).stdout
-        return "#SyncStateSetNums\t3" in shown
+        return f"#SyncStateSetNums\t{brokers}" in shown
 
     command = [crocket, "admin", "getSyncStateSet", "-a", f"127.0.0.1:{namesrv + 1}"]
-    wait_for("three brokers in sync", in_sync)
+    wait_for(f"{brokers} brokers in sync", in_sync)
     print(f"{number} topics created meanwhile, the slowest in {longest:.2f} s")
     if longest > CHANGE_MOST_S:
         miss(f"a topic was created in {longest:.2f} s")
@@ -184,7 +184,7 @@ def main(command: str, *args: str) -> None:
     elif command == "users":
         users(int(args[0]), int(args[1]))
     elif command == "change":
-        change(args[0], int(args[1]))
+        change(args[0], int(args[1]), int(args[2]))
     elif command == "count":
         count(int(args[0]), [int(port) for port in args[1:]])
     elif command == "switch":
