@@ -180,7 +180,9 @@ def work(options: argparse.Namespace) -> int:
         Keeper(machine).start()
     until(cluster.is_whole, START_S, "the cluster starts")
     cluster.admin("updateTopic", "-c", "DefaultCluster", "-t", "orders")
-    cluster.admin("updateBrokerConfig", "-c", "DefaultCluster", "-k", "transactionCheckMax", "-v", "2147483647")  # an upgrade step of the changelog
+    # The changelog asks for this before the upgrade, on one of the machines.
+    step = "admin updateBrokerConfig -c DefaultCluster -k transactionCheckMax -v 2147483647"
+    cluster[1].run(cluster.crocket, *step.split(), "-n", cluster.name_servers)
     clients = Clients(cluster)
     asked = Faces(cluster, options.prometheus)
     until(lambda: "data" in fetch(f"http://{PROMETHEUS}/api/v1/alerts"), START_S, "Prometheus starts")
