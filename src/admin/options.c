@@ -2,14 +2,12 @@
 #include "admin/print/time_text.h"
 #include "base/secret_text.h"
 #include "os/saved_text.h"
+#include "os/whole_input.h"
 
 #include "base/need.h"
-#include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <unistd.h>
-
-enum { FILE_MAX = 64 << 20 };
 
 const char *admin_option(struct admin *a, const char *name)
 {
@@ -22,31 +20,10 @@ struct str admin_text(struct admin *a, const char *name)
     return str_from(admin_option(a, name));
 }
 
-/* Reads to the end of a file or a pipe. */
-static int read_bytes(FILE *f, const char *name, struct buf *bytes, struct err *err)
-{
-    char block[4096];
-    while (bytes->len <= FILE_MAX && !feof(f) && !ferror(f))
-        buf_add(bytes, block, fread(block, 1, sizeof block, f));
-    if (ferror(f))
-        return err_sys(err, errno, "cannot read %s", name);
-    return bytes->len > FILE_MAX ? err_sys(err, EFBIG, "cannot read %s", name) : 0;
-}
-
-static int read_file(const char *path, struct buf *bytes, struct err *err)
-{
-    FILE *f = fopen(path, "re");
-    if (f == NULL)
-        return err_sys(err, errno, "cannot read %s", path);
-    int rc = read_bytes(f, path, bytes, err);
-    fclose(f);
-    return rc;
-}
-
 int admin_file(struct admin *a, const char *path, struct str *text, struct err *err)
 {
     struct buf bytes = {0}, utf8 = {0};
-    int rc = read_file(path, &bytes, err);
+    int rc = whole_input_load(&bytes, path, err);
     if (rc == 0)
         rc = saved_text_add(&utf8, need_text(&bytes), path, err);
     *text = need_str(buf_keep(&utf8, &a->client.arena));
@@ -58,7 +35,7 @@ int admin_file(struct admin *a, const char *path, struct str *text, struct err *
 static int read_input(struct buf *bytes, struct err *err)
 {
     if (!isatty(STDIN_FILENO))
-        return read_bytes(stdin, "standard input", bytes, err);
+        return whole_input_read(bytes, stdin, "standard input", err);
     for (int c; (c = getchar()) != EOF && c != '\n';)
         buf_add_byte(bytes, (uint8_t)c);
     return 0;
@@ -67,7 +44,7 @@ static int read_input(struct buf *bytes, struct err *err)
 int admin_secret(struct admin *a, const char *path, struct str *secret, struct err *err)
 {
     struct buf bytes = {0};
-    int rc = path ? read_file(path, &bytes, err) : read_input(&bytes, err);
+    int rc = path ? whole_input_load(&bytes, path, err) : read_input(&bytes, err);
     if (rc == 0)
         rc = secret_text(need_text(&bytes), path ? path : "standard input", secret, err);
     if (rc == 0)

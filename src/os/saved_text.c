@@ -1,11 +1,9 @@
 #include "os/saved_text.h"
 
 #include "base/file_text.h"
+#include "os/whole_input.h"
 
 #include <errno.h>
-#include <stdio.h>
-
-enum { SAVED_TEXT_MOST = 16 << 20 };
 
 int saved_text_add(struct buf *out, struct str bytes, const char *source, struct err *err)
 {
@@ -21,17 +19,7 @@ int saved_text_add(struct buf *out, struct str bytes, const char *source, struct
 int saved_text_load(struct buf *out, const char *path, struct err *err)
 {
     struct buf bytes = {0};
-    FILE *f = fopen(path, "rb");
-    uint8_t part[4096];
-    int failed = f == NULL;
-    while (f && bytes.len <= SAVED_TEXT_MOST && !feof(f) && !ferror(f))
-        buf_add(&bytes, part, fread(part, 1, sizeof part, f));
-    if (failed || ferror(f))
-        failed = err_sys(err, errno, "cannot read %s", path);
-    else if (bytes.len > SAVED_TEXT_MOST)
-        failed = err_set(err, 0, "%s is too large for a file of figures", path);
-    if (f)
-        fclose(f);
+    int failed = whole_input_load(&bytes, path, err);
     if (!failed)
         failed = saved_text_add(out, buf_str(&bytes), path, err);
     buf_free(&bytes);

@@ -4,6 +4,7 @@
 #include "cli/cmd.h"
 #include "cli/context/context.h"
 #include "cli/messages/replay.h"
+#include "os/whole_input.h"
 
 #include <errno.h>
 #include <inttypes.h>
@@ -19,16 +20,8 @@ int replay_read_ranges(const char *value, struct buf *content, struct str *out, 
 {
     *out = str_from(value);
     if (value && *value == '@') {
-        char piece[4096];
-        FILE *f = fopen(value + 1, "re");
-        if (f == NULL)
-            return err_sys(err, errno, "cannot open %s", value + 1);
-        while (!feof(f) && !ferror(f))
-            buf_add(content, piece, fread(piece, 1, sizeof piece, f));
-        int error = ferror(f) ? errno : 0;
-        fclose(f);
-        if (error)
-            return err_sys(err, error, "cannot read %s", value + 1);
+        if (whole_input_load(content, value + 1, err))
+            return -1;
         *out = str_trim(need_text(content));
     }
     return value && str_blank(*out) ? err_set(err, ARGS_WRONG, "--resume needs the ranges that a replay has printed")
