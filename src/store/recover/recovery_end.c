@@ -118,7 +118,7 @@ static int fail_damaged(const struct recovery *r, int64_t end, struct err *err)
     struct store *s = r->s;
     char path[FS_PATH_SIZE];
     clog_file_path(s->log, end, path, sizeof path);
-    if (r->misfit == end) /* no CRC covers the queue offset of a record, so either file can be wrong */
+    if (r->misfit == end) /* a record can lack the CRC that covers its queue offset, so either file can be wrong */
         return err_set(err, EILSEQ,
                        "consume queue %s or the commit log is damaged: the message at position %" PRId64
                        " of %s does not continue that queue; run 'crocket store check' on the directory. If it finds "
