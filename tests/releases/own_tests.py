@@ -27,6 +27,8 @@ EDITED: dict[str, tuple[str, str]] = {
     "tests/e2e/clib/python/suite.py": ("crocket.client.Setting", "Any"),
     # The changelog's step for a server without users that listens beyond loopback. The release ignores the variable.
     "tests/e2e/manual/world.sh": ("env -i HOME=", "env -i CROCKET_OPEN_TO=any HOME="),
+    # The page's machine cannot follow a link to this Python, and would use the system's, which may be too old for the new package.
+    "tests/e2e/manual/pages.py": ("sys.base_prefix", "os.path.realpath(sys.base_prefix)"),
 }
 PASSED_ON = ("CROCKET_E2E_PORT_BASE", "CROCKET_CRASH_LOG")
 RESULT = re.compile(r"^(pass|FAIL)  (.*?)(?:  \((.*)\))?$((?:\n      \| .*)*)", re.M)
