@@ -2,6 +2,7 @@
 #include "client/admin/offset.h"
 #include "client/admin/overview.h"
 #include "client/admin/plan/plan_int.h"
+#include "client/admin/purge.h"
 #include "client/admin/topic.h"
 #include "client/client_int.h"
 #include "os/clock.h"
@@ -71,6 +72,21 @@ void plan_warn_of_groups(struct plan *p)
     const struct str unread = plan_unread_by_groups(p);
     if (unread.len)
         plan_warn(p, RISK_NONE, "unread messages: %.*s", STR_ARG(unread));
+}
+
+/* No group counts these as unread, since they are not in the topic yet. Java's brokers do not count them. */
+void plan_warn_of_delayed(struct plan *p)
+{
+    const struct rmq_brokers holders = plan_holders(p);
+    const struct purge_order all = {.topic = str_from(p->name)};
+    int64_t delayed = 0;
+    for (size_t i = 0; i < holders.count; i++) {
+        struct purge_counts counts;
+        if (rmq_purge_at(p->planner->client, holders.items[i].address, &all, true, &counts, IGNORED) == 0)
+            delayed += counts.delayed;
+    }
+    if (delayed)
+        plan_warn(p, RISK_NONE, "delayed messages that will not be delivered: %lld", (long long)delayed);
 }
 
 /* Adds what plan_deletion leaves unsaid. */
