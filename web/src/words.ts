@@ -460,7 +460,7 @@ const chinese: Record<string, string> = {
   "Discards": "未投递记录",
   "All discards": "全部未投递记录",
   "Messages that brokers have passed without delivering them, and why": "Broker 未投递即跳过的消息及其原因",
-  "No message was discarded": "没有消息被跳过",
+  "No discard is recorded so far": "目前没有未投递记录",
   "Messages that expire unread are listed when their group reads on. Until then the group's page counts them": "未读即过期的消息在其消费组继续消费时才会列出；在此之前，消费组页面会统计它们",
   "Reason": "原因",
   "Last time": "最近一次",

@@ -123,7 +123,7 @@ async function discards(page) {
   await becomes(table(page, "Discards", "Topic", "Consumer group", "Messages"), skipped);
   assert.match((await texts(page, "td summary")()).join(), /^Skipped by an operator/);
   await page.goto(`${url}/#/discards?topic=orders`);
-  await page.waitForSelector("::-p-text(No message was discarded)");
+  await page.waitForSelector("::-p-text(No discard is recorded so far)");
   await page.goto(`${url}/#/discards?topic=prices`);
   await becomes(table(page, "Discards", "Topic", "Consumer group", "Messages"), skipped);
 }

@@ -58,7 +58,7 @@ function Journal(props: { of: Discards }): JSX.Element {
       <Table
         cards
         name={t("Discards")}
-        none={t("No message was discarded")}
+        none={t("No discard is recorded so far")}
         items={all}
         columns={[
           { title: t("Topic"), by: ([r]) => r.topic, cell: ([r]) => <Subject page="topic" name={r.topic} /> },
