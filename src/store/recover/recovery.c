@@ -234,6 +234,7 @@ static int scan(struct recovery *r, int64_t until, struct err *err)
         if (d < 0)
             return err_set(err, ENOMEM, "no memory for the consume queues of %s", clog_dirs_text(s->log));
         if (d > 0) {
+            r->misfit_is_proven = r->misfit == offset && msg_record_crc(&v) == MSG_RECORD_CRC_OK;
             r->cursor.pos = offset;
             return 0;
         }

@@ -181,6 +181,9 @@ static int check_after_crash(struct recovery *r, int64_t end, struct err *err)
     struct log_remains m = {.first_time = -1, .cut = {.from = end, .to = end, .last_offset = -1}};
     if (read_remains(r, end, &m, err))
         return -1;
+    /* A replica would fetch the same record again, and its queue would refuse it again. */
+    if (end < s->sync_mark.offset && r->misfit == end && r->misfit_is_proven)
+        return fail_damaged(r, end, err);
     /* Without intact records behind the damage, refusing to start would save nothing. */
     if (end < s->sync_mark.offset && m.intact > 0 && !is_replicated(s))
         return fail_damaged(r, end, err);

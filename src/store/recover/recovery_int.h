@@ -25,7 +25,8 @@ struct recovery {
     /* The last queue that an intact record did not continue, as TOPIC/ID, and the log offset of that record. */
     char misfit_queue[300];
     int64_t misfit;
-    bool anew; /* some queues are rebuilt although the checkpoint declares them durable */
+    bool misfit_is_proven; /* the CRC of that record covers its queue offset, so the queue is what is damaged */
+    bool anew;             /* some queues are rebuilt although the checkpoint declares them durable */
     int64_t records, last_time;
     int64_t persist_at, progress_at, begun_ms;
     bool in_pieces; /* the caller reads the log in pieces, writes the queues and reports progress */

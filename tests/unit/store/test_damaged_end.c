@@ -129,6 +129,14 @@ static void records_behind_synced_damage_are_kept(void **state)
     fixture_expect(&f, "T", 0, VICTIM + 1, MESSAGES);
 }
 
+/* It may cut what is synced, as the others have it. */
+static void be_a_replica(void)
+{
+    f.conf.brokerRole = ROLE_SLAVE;
+    f.conf.allAckInSyncStateSet = true;
+    f.conf.minInSyncReplicas = 2;
+}
+
 static void a_damaged_queue_is_named(void **state)
 {
     enum { ENTRY = 20, WRITTEN = 30 };
@@ -146,6 +154,9 @@ static void a_damaged_queue_is_named(void **state)
     assert_int_equal(fs_write_all(f.fs, fd, first, sizeof first, VICTIM * ENTRY), 0);
     f.fs->close(f.fs, fd);
     expect_refusal("consume queue T/0");
+    be_a_replica(); /* fetching the messages again would not mend the queue */
+    expect_refusal("consume queue T/0");
+    f.conf.brokerRole = ROLE_ASYNC_MASTER;
     repair(REPAIR_REBUILD);
     start();
     fixture_expect(&f, "T", 0, 0, WRITTEN);
@@ -166,9 +177,7 @@ static void delete_behind_damage(void)
     assert_true(deletions_save(f.s));
     kill_store();
     damage(BEFORE_CUT, HEAD);
-    f.conf.brokerRole = ROLE_SLAVE; /* it may cut what is synced, as the others have it */
-    f.conf.allAckInSyncStateSet = true;
-    f.conf.minInSyncReplicas = 2;
+    be_a_replica();
 }
 
 static void expect_no_deletion(void)
