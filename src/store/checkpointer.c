@@ -40,6 +40,7 @@ static bool write_checkpoint(struct store *s, int64_t log_mark, int64_t queues_m
 {
     struct err err;
     uint32_t folders = queues_folders(s);
+    uint64_t entries = s->checkpointer.is_closing ? queues_entries(s) : 0;
     assert(log_mark <= clog_max(s->log) && queues_mark <= clog_max(s->log));
     pthread_mutex_lock(&s->ckpt_lock);
     /* This can lower the time in the checkpoint, which is right: the clock may have been set back. */
@@ -54,6 +55,7 @@ static bool write_checkpoint(struct store *s, int64_t log_mark, int64_t queues_m
     s->ckpt.have_marks = true;
     s->ckpt.log_mark = log_mark;
     s->ckpt.folders = folders;
+    s->ckpt.entries = entries;
     s->ckpt.queues_mark = queues_mark;
     struct checkpoint copy = s->ckpt;
     pthread_mutex_unlock(&s->ckpt_lock);

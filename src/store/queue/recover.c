@@ -586,8 +586,8 @@ static int load_files(struct cq *q, struct file_list *l, struct err *err)
     if (r == 0)
         r = cq_set_bounds(q, min, end);
     return r ? err_sys(err, -r,
-                       "cannot recover consume queue %s/%d in %s; if the disk is healthy, remove the queue's folder to "
-                       "have it rebuilt",
+                       "cannot recover consume queue %s/%d in %s; if the disk is healthy, run 'crocket store repair "
+                       "--rebuild' on the directory",
                        q->topic, q->id, q->set->dir)
              : 0;
 }

@@ -116,16 +116,24 @@ static void check_batch_ends(void *arg, struct cq *q)
         store_verify_ends(r->s, q, r->s->after_crash ? r->start : r->limit);
 }
 
-/* If queues were lost with their folder, makes recovery begin at the start of the log. */
+/* A queue that has lost its folder, or its end to zeros, looks intact, and would use its offsets again. Only the count of the
+ * last stop shows it. A queue that has noticed its own damage explains the difference, and needs less of the log. */
+static bool have_fewer_entries(struct store *s)
+{
+    return !s->after_crash && s->ckpt.have_marks && queues_rebuild_from(s) == INT64_MAX &&
+           queues_entries(s) < s->ckpt.entries;
+}
+
+/* If queues or entries were lost, makes recovery begin at the start of the log. */
 static void include_lost(struct recovery *r)
 {
     struct store *s = r->s;
-    if (!queues_are_lost(s))
+    if (!queues_are_lost(s) && !have_fewer_entries(s))
         return;
     r->dispatched = -1;
     if (r->start <= clog_min(s->log) && s->ckpt.have_marks)
         return; /* the whole log is read anyway, and the offsets in the checkpoint need not be lowered */
-    LOG(LOG_WARN, "store", "consume queues are missing; rebuilding them from the whole commit log");
+    LOG(LOG_WARN, "store", "consume queues are missing or incomplete; rebuilding them from the whole commit log");
     r->start = clog_min(s->log);
     r->anew = true;
 }

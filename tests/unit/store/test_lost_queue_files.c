@@ -115,6 +115,44 @@ static void all_files(void **state)
     fixture_free(&f);
 }
 
+static void zero_the_end(struct fixture *f, const char *folder)
+{
+    enum { LOST = 10 };
+    const int size = f->events.arg ? CQ_BATCH_ENTRY_SIZE : CQ_ENTRY_SIZE, last = (FILES - 1) * PER_FILE;
+    char path[FS_PATH_SIZE];
+    assert_int_equal(fs_path(path, "%s/%020d", folder, last * size), 0);
+    int fd = f->fs->open(f->fs, path, FS_WRITE);
+    assert_int_equal(fs_write_zeros(f->fs, fd, (MESSAGES - LOST - last) * size, LOST * size), 0);
+    f->fs->close(f->fs, fd);
+}
+
+static void remove_the_folder(struct fixture *f, const char *folder)
+{
+    assert_int_equal(fs_clear_tree(f->fs, folder), 0);
+    (void)rmdir(folder);
+    assert_false(fs_exists(f->fs, folder));
+}
+
+static void losses_that_leave_no_trace(void **state)
+{
+    void (*const losses[])(struct fixture *, const char *) = {zero_the_end, remove_the_folder};
+    for (int i = 0; i < 4; i++) {
+        const bool batch = i >= 2;
+        char folder[FS_PATH_SIZE];
+        struct fixture f;
+        make(&f, batch);
+        fixture_open(&f, false); /* a run without messages must not forget the count */
+        fixture_close(&f);
+        assert_int_equal(fs_path(folder, "%s/%sconsumequeue/T/0", f.dir.path, batch ? "batch" : ""), 0);
+        losses[i % 2](&f, folder);
+        fixture_open(&f, false);
+        expect_all(&f, MESSAGES);
+        assert_int_equal(fixture_put(&f, "T", 0, MESSAGES, NULL), PUT_OK);
+        expect_all(&f, MESSAGES + 1);
+        fixture_free(&f);
+    }
+}
+
 static void a_reader_begins_in_the_middle_of_the_hole(void **state)
 {
     struct fixture f;
@@ -202,6 +240,7 @@ int main(void)
         cmocka_unit_test(first_middle_and_last_file),
         cmocka_unit_test(files_of_a_batch_queue),
         cmocka_unit_test(all_files),
+        cmocka_unit_test(losses_that_leave_no_trace),
         cmocka_unit_test(a_reader_begins_in_the_middle_of_the_hole),
         cmocka_unit_test(entries_of_this_run),
         cmocka_unit_test(lost_entries_of_expired_messages_are_no_damage),
