@@ -4,7 +4,7 @@
 #include "cli/cmd.h"
 #include "cli/context/context.h"
 #include "cli/messages/replay.h"
-#include "os/whole_input.h"
+#include "os/saved_text.h"
 
 #include <errno.h>
 #include <inttypes.h>
@@ -20,7 +20,7 @@ int replay_read_ranges(const char *value, struct buf *content, struct str *out, 
 {
     *out = str_from(value);
     if (value && *value == '@') {
-        if (whole_input_load(content, value + 1, err))
+        if (saved_text_load(content, value + 1, err))
             return -1;
         *out = str_trim(need_text(content));
     }

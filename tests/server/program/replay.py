@@ -305,7 +305,10 @@ def a_broker_that_stays_down_is_reported():
     partial = replay("halves --from 1h --to halves3 --partial", 1)
     assert 0 < partial["sent"] < 3000 and "broker-b" in partial["gaps"][0]
     start_b()
-    crocket(first["resume"].removeprefix("crocket").replace("--rate 1000", ""))
+    words = shlex.split(first["resume"].replace("--rate 1000", ""))[1:]
+    at = words.index("--resume") + 1
+    Path("ranges").write_text(words[at] + "\r\n", "utf-8-sig")  # as Notepad saves it
+    crocket(" ".join([*words[:at], "@ranges", *words[at + 1 :]]))
     assert sorted(numbers("halves2")) == list(range(3000))
     assert sorted(numbers("halves", "--from 1h --complete")) == list(range(3000))
 
