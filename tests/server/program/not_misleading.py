@@ -21,6 +21,7 @@ assert "is valid" in warns("storePathRootDir=~/store is taken literally", "serve
 warns("is taken literally", "server --check-config --set storePathCommitLog=/data/${NAME}/log")
 warns("--data=~/store is taken literally", "server --check-config --data=~/store")
 is_silent("server --check-config --data /data/a~b")
+assert "is a pipe" in crocket("server --check-config -c /dev/stdin", input="fileReservedTime=1\n", check=False).stderr
 
 servers.start("server", "server", mappedFileSizeCommitLog=1 << 20)
 crocket("create topic orders")
