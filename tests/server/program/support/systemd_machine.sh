@@ -10,6 +10,7 @@ if [ -z "${SERVICES_INSIDE:-}" ]; then
 fi
 set -u +m
 unset CROCKET_OPEN_TO
+unset TSAN_OPTIONS # it names files that the machine may not see
 top=$(cd "$(dirname "$0")/../../.." && pwd)
 dir=$(mktemp -d)
 cgroup=$(findmnt -n -t cgroup2 -o TARGET | head -n 1)/services-$$
