@@ -247,7 +247,7 @@ static struct map_slot *next_used(struct map_slot *slots, size_t cap, size_t i)
 struct map_slot *map_next(const struct map *m, struct map_slot *after)
 {
     const struct map_rest *old = m->old;
-    bool in_old = old && after >= old->slots && after < old->slots + old->cap;
+    bool in_old = old && after && after >= old->slots && after < old->slots + old->cap;
     struct map_slot *s = NULL;
     if (!in_old)
         s = next_used(m->slots, m->cap, after ? (size_t)(after - m->slots) + 1 : 0);

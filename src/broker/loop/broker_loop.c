@@ -196,6 +196,7 @@ static void end_pause(struct net_loop *loop, struct net_timer *t)
     list_init(&due);
     while (!list_empty(&bl->paused))
         list_add_tail(&due, list_pop(&bl->paused));
+    /* NOLINTNEXTLINE(clang-analyzer-core.StackAddressEscape): `due` is empty after this loop */
     while (!list_empty(&due)) {
         struct loop_waiter *w = LIST_ENTRY(list_pop(&due), struct loop_waiter, node);
         w->wake(bl, w);
