@@ -68,6 +68,7 @@ for topic in "lost", "other":
 until(lambda: run("cmp", f"data3/{FIRST_LOG}", f"data4/{FIRST_LOG}", check=False).returncode == 0, 90, "the replica has the log")
 fourth.end()
 shutil.rmtree("data4/consumequeue/lost")
+Path("data4/abort").write_text("1")  # as after a crash, when only the comparison with the master shows the loss
 start(4, hours=0).wait_until_ready()
 until(Path("data4/consumequeue/lost").is_dir, 90, "the queue is back")
 await_in_sync(2, "b")
