@@ -117,11 +117,10 @@ static void check_batch_ends(void *arg, struct cq *q)
 }
 
 /* A queue that has lost its folder, or its end to zeros, looks intact, and would use its offsets again. Only the count of the
- * last stop shows it. A queue that has noticed its own damage explains the difference, and needs less of the log. */
+ * last stop shows it. */
 static bool have_fewer_entries(struct store *s)
 {
-    return !s->after_crash && s->ckpt.have_marks && queues_rebuild_from(s) == INT64_MAX &&
-           queues_entries(s) < s->ckpt.entries;
+    return !s->after_crash && s->ckpt.have_marks && queues_entries(s) < s->ckpt.entries;
 }
 
 /* If queues or entries were lost, makes recovery begin at the start of the log. */

@@ -153,6 +153,21 @@ static void losses_that_leave_no_trace(void **state)
     }
 }
 
+static void damage_to_one_queue_hides_no_other_loss(void **state)
+{
+    char path[FS_PATH_SIZE];
+    struct fixture f;
+    make(&f, false);
+    assert_int_equal(fs_path(path, "%s/consumequeue/T/0", f.dir.path), 0);
+    zero_the_end(&f, path);
+    assert_int_equal(fs_path(path, "%s/consumequeue/Other/0/%020d", f.dir.path, 0), 0);
+    assert_int_equal(truncate(path, 5 * CQ_ENTRY_SIZE), 0);
+    fixture_open(&f, false);
+    expect_all(&f, MESSAGES);
+    fixture_expect(&f, "Other", 0, 0, 10);
+    fixture_free(&f);
+}
+
 static void a_reader_begins_in_the_middle_of_the_hole(void **state)
 {
     struct fixture f;
@@ -241,6 +256,7 @@ int main(void)
         cmocka_unit_test(files_of_a_batch_queue),
         cmocka_unit_test(all_files),
         cmocka_unit_test(losses_that_leave_no_trace),
+        cmocka_unit_test(damage_to_one_queue_hides_no_other_loss),
         cmocka_unit_test(a_reader_begins_in_the_middle_of_the_hole),
         cmocka_unit_test(entries_of_this_run),
         cmocka_unit_test(lost_entries_of_expired_messages_are_no_damage),
