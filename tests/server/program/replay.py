@@ -280,7 +280,7 @@ def ctrl_c_tells_how_to_continue():
 def a_broker_that_restarts_is_waited_for():
     create("steady", "steady2")
     send("steady", range(3000))
-    process = begin("replay steady --from 1h --to steady2 --rate 1000 --json")
+    process = begin("replay steady --from 1h --to steady2 --rate 250 --json")
     until(lambda: read("steady2"), 30, "the replay runs")
     kill_b()
     assert process.poll() is None
@@ -294,7 +294,7 @@ def a_broker_that_stays_down_is_reported():
     create("halves")
     create("halves2", "halves3", at=f"-b {A}")
     send("halves", range(3000))
-    process = begin("replay halves --from 1h --to halves2 --rate 1000 --timeout 5s --json")
+    process = begin("replay halves --from 1h --to halves2 --rate 250 --timeout 5s --json")
     until(lambda: read("halves2"), 30, "the replay runs")
     kill_b()
     first = json.loads(process.communicate()[0])
@@ -305,7 +305,7 @@ def a_broker_that_stays_down_is_reported():
     partial = replay("halves --from 1h --to halves3 --partial", 1)
     assert 0 < partial["sent"] < 3000 and "broker-b" in partial["gaps"][0]
     start_b()
-    words = shlex.split(first["resume"].replace("--rate 1000", ""))[1:]
+    words = shlex.split(first["resume"].replace("--rate 250", ""))[1:]
     at = words.index("--resume") + 1
     Path("ranges").write_text(words[at] + "\r\n", "utf-8-sig")  # as Notepad saves it
     crocket(" ".join([*words[:at], "@ranges", *words[at + 1 :]]))
