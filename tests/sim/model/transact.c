@@ -82,14 +82,14 @@ void transact_request(struct clients *c, int peer, const struct rem_command *req
           "the broker does not say where the message is that it asks about");
     int id = model_id(c->m, v.m.body);
     CHECK(c->w, c->m->messages[id].kind == HALF, "the broker asks about message %d, which is no half message", id);
-    SAY(c->w, "asked about %d", id);
-    if (dice(c->w, 3) == 0)
-        return; /* the producer does not know yet */
-    /* The answer comes on its own, so that it does not take the place of another request's. */
     struct message *x = &c->m->messages[id];
+    x->open = dice(c->w, 3) == 0; /* also if it was ended before: a crash may have lost that */
+    SAY(c->w, "asked about %d: %s", id, x->open ? "the producer does not know yet" : "it answers");
+    if (x->open)
+        return;
+    /* The answer comes on its own, so that it does not take the place of another request's. */
     char key[40];
     snprintf(key, sizeof key, "key-%d", id);
-    x->open = false;
     if (commits(id))
         x->committing = true;
     else
