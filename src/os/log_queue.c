@@ -9,6 +9,7 @@
 #include "os/clock.h"
 #include "os/thread.h"
 
+#include <assert.h>
 #include <errno.h>
 #include <limits.h>
 #include <poll.h>
@@ -58,6 +59,7 @@ static bool has_room(int fd, int wait_ms)
 static struct queued_line *take_oldest(void)
 {
     struct queued_line *line = oldest;
+    assert(line != NULL);
     oldest = line->next;
     if (oldest == NULL)
         newest = NULL;

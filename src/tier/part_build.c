@@ -115,6 +115,7 @@ static struct built_queue *queue_for(struct part_build *b, const struct msg *m, 
         q = &b->queues[b->n_queues++];
         *q = (struct built_queue){.row = {.topic = m->topic, .id = m->queue_id, .first = offset}};
     }
+    assert(b->queues != NULL);
     b->last = (size_t)(q - b->queues);
     return q;
 }

@@ -12,6 +12,7 @@
 #include "admin/print/safe_text.h"
 #include "base/need.h"
 
+#include <assert.h>
 #include <errno.h>
 
 /* ---- list of changes ---- */
@@ -113,6 +114,7 @@ static int hold(void *arg, struct rmq_client *client, const char *address, struc
 void dry_run_note(struct dry_run *d, const char *address, const char *verb, const char *kind, struct str name)
 {
     struct change *last = d->last;
+    assert(address != NULL);
     d->held = true;
     change_add(&(struct held){d, .address = address}, verb, kind, name);
     join_last(d, last);

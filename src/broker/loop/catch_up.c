@@ -67,6 +67,7 @@ static void next_turn(struct net_loop *loop, struct net_timer *t)
     list_take(&due, &bl->catch_up.waiting);
     /* Pulls that would exceed the limit for this period of 10 ms are added to the waiting list again, in the same
      * order. */
+    /* NOLINTNEXTLINE(clang-analyzer-core.StackAddressEscape): `due` is empty after this loop */
     LIST_POP_EACH(w, &due, struct loop_waiter, node)
     w->wake(bl, w);
 }

@@ -84,7 +84,7 @@ static bool page_through(struct str text)
     if (!isatty(STDOUT_FILENO))
         return false;
     fflush(stdout);
-    /* NOLINTNEXTLINE(cert-env33-c): $PAGER is a command of the user's own shell */
+    /* NOLINTNEXTLINE(cert-env33-c,clang-analyzer-optin.taint.GenericTaint): $PAGER is a command of the user's own shell */
     FILE *f = popen(pager && *pager ? pager : "command -v less >/dev/null || exit 127; exec less -FX", "w");
     if (f == NULL)
         return false;

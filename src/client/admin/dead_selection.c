@@ -10,6 +10,7 @@
 #include "os/clock.h"
 #include "os/thread.h"
 
+#include <assert.h>
 #include <stdlib.h>
 
 enum {
@@ -48,6 +49,7 @@ static int note_away(struct rmq_client *c, struct dead_order *o, struct str topi
 /* Decides what the failure of one broker means. */
 static int pass_failure(struct rmq_client *c, struct dead_order *o, struct err *err)
 {
+    assert(err != NULL);
     return o->action == DEAD_COUNT && rmq_is_lost(err) ? note_missed(c, o, err->text, err) : -1;
 }
 

@@ -4,6 +4,7 @@
 #include "client/client_int.h"
 #include "wire/remoting/headers/headers_admin.h"
 
+#include <assert.h>
 #include <stdlib.h>
 
 static const struct json *ask_with(struct rmq_client *c, const char *address, int32_t code, struct str topic,
@@ -155,11 +156,12 @@ static int cancel_some(struct rmq_client *c, struct str topic, struct delayed_me
     const struct json *results = ask_to_cancel(c, topic, some, n, err);
     if (results == NULL && err->code == ERR_RESP(NO_PERMISSION))
         return -1;
-    n = 0;
+    size_t at = 0;
     JSON_EACH(one, results) {
         const struct delayed_message result = delayed_read(one);
-        some[n]->state = result.state;
-        some[n++]->why = result.why;
+        assert(at < n && some[at] != NULL); /* ask_to_cancel has counted the results */
+        some[at]->state = result.state;
+        some[at++]->why = result.why;
     }
     if (results)
         return 0;

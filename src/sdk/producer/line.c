@@ -193,6 +193,7 @@ static void split(struct line *l)
         split_late(&l->in_flight->as_one);
     else
         line_free(l);
+    /* NOLINTNEXTLINE(clang-analyzer-core.StackAddressEscape): `waiting` is empty after this loop */
     LIST_POP_EACH(r, &waiting, struct line_request, node)
     {
         split_waiting(r);

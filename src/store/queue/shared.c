@@ -8,6 +8,7 @@
  */
 #include "store/queue/consumequeue_int.h"
 
+#include <assert.h>
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
@@ -242,6 +243,7 @@ int cq_shared_leave(struct cq *q)
     for (int64_t at = b.base, end = b.base + b.n; r == 0 && at < end;) {
         int64_t per_file = q->set->file_size / CQ_ENTRY_SIZE, n = per_file - at % per_file;
         n = n < end - at ? n : end - at;
+        assert(b.entries != NULL); /* a block without them is empty */
         r = cq_write_entries(q, at, b.entries + (at - b.base) * CQ_ENTRY_SIZE, n);
         at += n;
     }
@@ -260,6 +262,7 @@ int cq_shared_mend(struct cq *q, int64_t position, const struct store_entry *e)
         r = -ENOENT;
     if (r)
         return r;
+    assert(b.entries != NULL);
     cq_put_entry(buf + (b.entries - buf) + (position - b.base) * CQ_ENTRY_SIZE, CQ_ENTRY_SIZE, e);
     r = sq_append(q->set->blocks, &b, &pos);
     if (r == 0)
