@@ -53,7 +53,7 @@ step_single() {
     export LIBRAFT_ARCHIVE=nowhere
     step_use
     grep '^warning: libraft is missing' ../server.log
-    unshare -r -n sh -c 'ip link set lo up && timeout 60 build/crocket controller --data ../controller' 2>&1 | grep 'needs libraft'
+    unshare -r -n sh -c 'ip link set lo up && timeout 60 build/crocket controller --data ../controller --listen 127.0.0.1' 2>&1 | grep 'needs libraft'
     if ./dev package >../refusal 2>&1; then return 1; fi
     grep '^dev: libraft is missing' ../refusal
     unset LIBRAFT_ARCHIVE
