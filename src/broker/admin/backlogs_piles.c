@@ -10,6 +10,8 @@
 #include "message/topic_names.h"
 #include "os/fs.h"
 
+#include <assert.h>
+
 enum {
     MARK_EVERY_MS = 60000,
     SHORTEST_WINDOW_MS = 30000,
@@ -195,7 +197,8 @@ void survey_piles(struct survey *s, const struct survey *before)
     if (s->b->tier || folder == NULL || fs_real()->space(fs_real(), folder, &disk, &usable))
         return;
     const struct topic_size *sizes = topic_sizes(s->b, &s->arena, &names, &n);
-    const struct topic *measured[SURVEY_PILES_MAX];
+    const struct topic *measured[SURVEY_PILES_MAX] = {0};
+    assert(s->pile_count == 0);
     s->piles = arena_calloc(&s->arena, SURVEY_PILES_MAX * sizeof *s->piles);
     if (sizes == NULL || s->piles == NULL)
         return;

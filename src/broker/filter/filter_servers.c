@@ -8,6 +8,7 @@
 #include "broker/broker_int.h"
 #include "os/clock.h"
 #include "os/thread.h"
+#include <assert.h>
 #include <errno.h>
 #include <stdlib.h>
 
@@ -50,6 +51,7 @@ static bool is_address(struct str addr)
     const char *colon = memrchr(addr.ptr ? addr.ptr : "", ':', addr.len);
     if (colon == NULL || addr.len >= FILTER_SERVER_NAME)
         return false;
+    assert(addr.ptr != NULL); /* it has a colon */
     for (const char *c = addr.ptr; c < addr.ptr + addr.len; c++)
         if (strchr("0123456789abcdefABCDEF.:[]", *c) == NULL || *c == '\0')
             return false;
