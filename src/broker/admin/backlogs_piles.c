@@ -198,7 +198,6 @@ void survey_piles(struct survey *s, const struct survey *before)
         return;
     const struct topic_size *sizes = topic_sizes(s->b, &s->arena, &names, &n);
     const struct topic *measured[SURVEY_PILES_MAX] = {0};
-    assert(s->pile_count == 0);
     s->piles = arena_calloc(&s->arena, SURVEY_PILES_MAX * sizeof *s->piles);
     if (sizes == NULL || s->piles == NULL)
         return;
@@ -219,7 +218,9 @@ void survey_piles(struct survey *s, const struct survey *before)
     map_free(&piles, NULL);
     for (struct map_slot *slot = NULL; (slot = map_next(&s->queues, slot));)
         s->small_bytes += ((const struct queue_backlog *)slot->value)->bytes;
-    for (size_t i = 0; i < s->pile_count; i++)
+    for (size_t i = 0; i < s->pile_count; i++) {
+        assert(measured[i] != NULL); /* the piles of waiting messages are added only below */
         add_pile(s, before, measured[i], &s->piles[i]);
+    }
     survey_waiting_piles(s, disk / LARGE_PARTS);
 }
