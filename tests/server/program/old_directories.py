@@ -6,7 +6,6 @@ import shutil
 import sys
 from pathlib import Path
 
-from harness.machines import run
 from harness.servers import servers
 from server.program.support import archives
 
@@ -17,7 +16,7 @@ ARCHIVED = {path.name.partition("-")[0] for path in archives.FOLDER.glob("*.tar.
 
 for version in sorted(RELEASED | ARCHIVED):
     print(version, flush=True)
-    run("tar", "-xJf", str(archives.FOLDER / f"{version}-{KIND}.tar.xz"), seconds=120)
+    shutil.unpack_archive(archives.FOLDER / f"{version}-{KIND}.tar.xz", filter="tar")
     client = archives.start(KIND, transactionCheckInterval=200)
     archives.check(client)
     client.close()
