@@ -22,12 +22,9 @@ struct str admin_text(struct admin *a, const char *name)
 
 int admin_file(struct admin *a, const char *path, struct str *text, struct err *err)
 {
-    struct buf bytes = {0}, utf8 = {0};
-    int rc = whole_input_load(&bytes, path, err);
-    if (rc == 0)
-        rc = saved_text_add(&utf8, need_text(&bytes), path, err);
+    struct buf utf8 = {0};
+    int rc = saved_text_load(&utf8, path, err);
     *text = need_str(buf_keep(&utf8, &a->client.arena));
-    buf_free(&bytes);
     return rc;
 }
 

@@ -128,8 +128,7 @@ static void zero_the_end(struct fixture *f, const char *folder)
 
 static void remove_the_folder(struct fixture *f, const char *folder)
 {
-    assert_int_equal(fs_clear_tree(f->fs, folder), 0);
-    (void)rmdir(folder);
+    assert_int_equal(fs_remove_tree(f->fs, folder), 0);
     assert_false(fs_exists(f->fs, folder));
 }
 
