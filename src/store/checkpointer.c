@@ -8,6 +8,7 @@
 #include "os/clock.h"
 #include "os/thread.h"
 #include "store/deletion_int.h"
+#include "store/recover/queue_ends.h"
 #include "store/replica.h"
 #include "store/store_int.h"
 
@@ -15,6 +16,7 @@ enum {
     /* Bytes of new log after which files are synced; a start after a crash reads about as much log. */
     SYNC_BYTES = 64 << 20,
     SYNC_AT_LEAST_MS = 300, /* shortest time between two syncs; longer if the last sync took longer */
+    QUEUES_PER_MS = 10,     /* saving the ends visits all queues, so the pause after it grows with their number */
 };
 
 static bool sync_is_due(const struct store *s, int64_t now, int64_t log_end)
@@ -40,7 +42,6 @@ static bool write_checkpoint(struct store *s, int64_t log_mark, int64_t queues_m
 {
     struct err err;
     uint32_t folders = queues_folders(s);
-    uint64_t entries = s->checkpointer.is_closing ? queues_entries(s) : 0;
     assert(log_mark <= clog_max(s->log) && queues_mark <= clog_max(s->log));
     pthread_mutex_lock(&s->ckpt_lock);
     /* This can lower the time in the checkpoint, which is right: the clock may have been set back. */
@@ -55,7 +56,6 @@ static bool write_checkpoint(struct store *s, int64_t log_mark, int64_t queues_m
     s->ckpt.have_marks = true;
     s->ckpt.log_mark = log_mark;
     s->ckpt.folders = folders;
-    s->ckpt.entries = entries;
     s->ckpt.queues_mark = queues_mark;
     struct checkpoint copy = s->ckpt;
     pthread_mutex_unlock(&s->ckpt_lock);
@@ -112,6 +112,26 @@ void checkpointer_distrust_queues(struct store *s)
     write_checkpoint(s, clog_flushed(s->log), 0, 0);
 }
 
+/* Returns false if the store has to stop. Without the ends, as on a full disk, the checkpoint can still be written. */
+static bool save_ends(struct store *s, int64_t queues_mark, int64_t now)
+{
+    struct err err;
+    if (now < s->checkpointer.ends_due_ms)
+        return true;
+    bool saved = queue_ends_save(s, queues_mark, &err) == 0;
+    if (!saved)
+        LOG_LIMITED(LOG_ERROR, "store", "%s", err.text);
+    if (!saved && err.code == EIO) {
+        store_die(s, "saving the ends of the queues failed", err.code);
+        return false;
+    }
+    s->checkpointer.ends_due_ms = saved ? now + (int64_t)store_queue_count(s) / QUEUES_PER_MS : 0;
+    pthread_mutex_lock(&s->ckpt_lock);
+    s->ckpt.have_ends = saved;
+    pthread_mutex_unlock(&s->ckpt_lock);
+    return true;
+}
+
 void checkpointer_step(struct store *s, bool force)
 {
     assert(store_on_thread(s, STORE_CHECKPOINTER));
@@ -152,6 +172,8 @@ void checkpointer_step(struct store *s, bool force)
     if (sync_compaction(s, log_end, &written_to, &time))
         return;
     assert(r == PERSIST_OK && written_to <= log_end); /* a recovery trusts all entries below this mark */
+    if (!save_ends(s, written_to, now))
+        return;
     if (write_checkpoint(s, clog_flushed(s->log), written_to, time))
         atomic_store(&s->checkpointer.done, asked);
     s->checkpointer.last_sync_ms = clock_mono_ms();

@@ -163,25 +163,6 @@ uint32_t queues_folders(const struct store *s)
            (cq_set_has_folder(s->batches) ? FOLDER_BATCH_QUEUES : 0) | (empty ? FOLDERS_EMPTY : 0);
 }
 
-struct entry_count {
-    int64_t log_min;
-    uint64_t entries;
-};
-
-static void count_entries(void *arg, struct cq *q)
-{
-    struct entry_count *count = arg;
-    if (cq_last_end(q) > count->log_min)
-        count->entries += (uint64_t)cq_end(q);
-}
-
-uint64_t queues_entries(struct store *s)
-{
-    struct entry_count count = {.log_min = clog_min(s->log)};
-    store_each_queue(s, count_entries, &count);
-    return count.entries;
-}
-
 bool queues_are_lost(const struct store *s)
 {
     uint32_t had = s->ckpt.have_marks ? s->ckpt.folders : 0;

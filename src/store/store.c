@@ -505,7 +505,7 @@ void store_close(struct store *s)
             ;
     }
     bool index_is_durable = s->index == NULL || indexer_flush(s);
-    s->checkpointer.is_closing = true;
+    s->checkpointer.ends_due_ms = 0;
     checkpointer_step(s, true);
     age_clock_save(s, true);
     /* Remove the abort file only if all steps of the clean stop succeeded, since the next start then trusts the

@@ -35,6 +35,7 @@
 #include "store/log_ids.h"
 #include "store/offline/new_dir.h"
 #include "store/read/early.h"
+#include "store/recover/queue_ends.h"
 #include "store/store_int.h"
 #include "store/trash.h"
 
@@ -363,6 +364,7 @@ static const struct backup_part {
     const char *name;
     enum how how;
 } parts[] = {
+    {QUEUE_ENDS_FILE, COPIED},
     {"config", COPIED_SAME},
     {"timerwheel", COPIED},
     {"index", COPIED},

@@ -465,6 +465,11 @@ bool cq_has_files(const struct cq *q)
     return q->first_file >= 0 || atomic_load_explicit(&q->shared, memory_order_relaxed) >= 0;
 }
 
+bool cq_has_own_files(const struct cq *q)
+{
+    return atomic_load(&q->persisted) > 0 && atomic_load(&q->shared) < 0;
+}
+
 int64_t cq_next(const struct cq *q)
 {
     if (__builtin_expect(q->batch != NULL, 0))

@@ -167,6 +167,7 @@ int64_t cq_last_end(const struct cq *q);
 bool cq_any_entry(struct cq *q, int64_t position, struct store_entry *out);
 bool cq_last_entry(struct cq *q, struct store_entry *out);
 bool cq_has_files(const struct cq *q); /* returns whether the queue has entries in files; call only during recovery */
+bool cq_has_own_files(const struct cq *q); /* returns whether its entries go to files of its own; any thread */
 /* Writes the path of the entry's file and the position in it as text, for the log and for error texts. */
 void cq_entry_place(const struct cq *q, int64_t position, char *out, size_t size);
 

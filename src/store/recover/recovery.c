@@ -24,9 +24,6 @@
 
 enum { PROGRESS_MS = 3000 };
 
-/* Limit for queue offsets: a larger one, multiplied by the size of an entry, could overflow. */
-static const int64_t QUEUE_OFFSET_MAX = INT64_MAX / 64;
-
 /* Returns whether queue offsets may be missing before the queue's next entry. A commit log file can be deleted before
  * the queue entries of its records are synced; if all known messages of a queue were in deleted files, a gap is
  * correct. */

@@ -7,7 +7,9 @@
 #include <inttypes.h>
 
 #include "base/log.h"
+#include "base/minmax.h"
 #include "store/deletion_int.h"
+#include "store/recover/queue_ends.h"
 #include "store/recover/recovery_int.h"
 
 enum {
@@ -99,7 +101,7 @@ static int choose_start(struct recovery *r, struct err *err)
         if (fits)
             return fits < 0 ? recovery_unreadable(s, r->start, fits, err) : 0;
         LOG(LOG_WARN, "store", "the checkpoint does not match the commit log; recovering by file times instead");
-        s->ckpt.have_marks = false;
+        s->ckpt.have_marks = s->ckpt.have_ends = false;
         r->safe = -1;
     }
     r->start = start_by_file(s);
@@ -116,23 +118,16 @@ static void check_batch_ends(void *arg, struct cq *q)
         store_verify_ends(r->s, q, r->s->after_crash ? r->start : r->limit);
 }
 
-/* A queue that has lost its folder, or its end to zeros, looks intact, and would use its offsets again. Only the count of the
- * last stop shows it. */
-static bool have_fewer_entries(struct store *s)
-{
-    return !s->after_crash && s->ckpt.have_marks && queues_entries(s) < s->ckpt.entries;
-}
-
-/* If queues or entries were lost, makes recovery begin at the start of the log. */
+/* If queues were lost, makes recovery begin at the start of the log. */
 static void include_lost(struct recovery *r)
 {
     struct store *s = r->s;
-    if (!queues_are_lost(s) && !have_fewer_entries(s))
+    if (!queues_are_lost(s))
         return;
     r->dispatched = -1;
     if (r->start <= clog_min(s->log) && s->ckpt.have_marks)
         return; /* the whole log is read anyway, and the offsets in the checkpoint need not be lowered */
-    LOG(LOG_WARN, "store", "consume queues are missing or incomplete; rebuilding them from the whole commit log");
+    LOG(LOG_WARN, "store", "consume queues are missing; rebuilding them from the whole commit log");
     r->start = clog_min(s->log);
     r->anew = true;
 }
@@ -155,11 +150,12 @@ static void include_undeleted(struct recovery *r)
     r->anew = true;
 }
 
-/* If queues are damaged, makes recovery begin behind the record of their last good entry. */
-static void include_damaged(struct recovery *r)
+/* If queues are damaged, or too short from the log offset `shorter_from` on, makes recovery begin behind the record of their
+ * last good entry. */
+static void include_damaged(struct recovery *r, int64_t shorter_from)
 {
     struct store *s = r->s;
-    int64_t from = queues_rebuild_from(s), min = clog_min(s->log);
+    int64_t from = min_i64(queues_rebuild_from(s), shorter_from), min = clog_min(s->log);
     if (from == INT64_MAX)
         return;
     r->dispatched = -1;
@@ -199,7 +195,8 @@ void recovery_begin_at(struct recovery *r, int64_t start)
 int recovery_prepare(struct recovery *r, struct err *err)
 {
     struct store *s = r->s;
-    if (choose_start(r, err))
+    int64_t shorter_from;
+    if (choose_start(r, err) || queue_ends_compare(s, r->start, &shorter_from, err))
         return -1;
     if (!s->after_crash)
         r->dispatched = queues_dispatched(s);
@@ -208,7 +205,7 @@ int recovery_prepare(struct recovery *r, struct err *err)
     store_each_queue(s, check_batch_ends, r);
     include_lost(r);
     include_undeleted(r);
-    include_damaged(r);
+    include_damaged(r, shorter_from);
     if (r->anew && recovery_take_marks_back(r, err))
         return -1;
     recovery_begin_at(r, r->start);

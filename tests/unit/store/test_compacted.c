@@ -369,6 +369,8 @@ static void a_read_error_is_no_cut_of_the_log(void **state)
     fixture_close(&t->a);
     assert_int_equal(fs_path(path, "%s/consumequeue/K", t->a.dir.path), 0);
     assert_int_equal(fs_remove_tree(t->a.fs, path), 0);
+    assert_int_equal(fs_path(path, "%s/queueends", t->a.dir.path), 0);
+    assert_int_equal(t->a.fs->unlink(t->a.fs, path), 0); /* so only the compaction log knows where the queue ends */
     fixture_open(&t->a, false);
     open_failing(t);
     reads_fail = true;

@@ -1,6 +1,7 @@
 /* Files of a consume queue that are removed, emptied, shortened or zeroed are rebuilt from the log. */
 #include "unit/store/store_fixture.h"
 
+#include <errno.h>
 #include <fcntl.h>
 #include <unistd.h>
 
@@ -132,24 +133,87 @@ static void remove_the_folder(struct fixture *f, const char *folder)
     assert_false(fs_exists(f->fs, folder));
 }
 
+static void lose_without_trace(struct fixture *f, bool whole_folder)
+{
+    char folder[FS_PATH_SIZE];
+    assert_int_equal(fs_path(folder, "%s/%sconsumequeue/T/0", f->dir.path, f->events.arg ? "batch" : ""), 0);
+    (whole_folder ? remove_the_folder : zero_the_end)(f, folder);
+}
+
 static void losses_that_leave_no_trace(void **state)
 {
-    void (*const losses[])(struct fixture *, const char *) = {zero_the_end, remove_the_folder};
-    for (int i = 0; i < 4; i++) {
-        const bool batch = i >= 2;
-        char folder[FS_PATH_SIZE];
+    for (int i = 0; i < 8; i++) {
+        const bool batch = i & 1, whole_folder = i & 2, killed = i & 4;
         struct fixture f;
         make(&f, batch);
-        fixture_open(&f, false); /* a run without messages must not forget the count */
+        fixture_open(&f, false); /* a run without messages must not forget the ends */
         fixture_close(&f);
-        assert_int_equal(fs_path(folder, "%s/%sconsumequeue/T/0", f.dir.path, batch ? "batch" : ""), 0);
-        losses[i % 2](&f, folder);
+        if (killed)
+            mark_killed(&f);
+        lose_without_trace(&f, whole_folder);
         fixture_open(&f, false);
         expect_all(&f, MESSAGES);
         assert_int_equal(fixture_put(&f, "T", 0, MESSAGES, NULL), PUT_OK);
         expect_all(&f, MESSAGES + 1);
         fixture_free(&f);
     }
+}
+
+static void move_t_out_of_the_log(struct fixture *f)
+{
+    fixture_open(f, false);
+    const int64_t t_ends = cq_last_end(store_queue(f->s, STR_LIT("T"), 0, false));
+    for (int64_t n = 10; clog_max(f->s->log) < t_ends + 2 * clog_segment_size(f->s->log); n++)
+        assert_int_equal(fixture_put(f, "Other", 0, n, NULL), PUT_OK);
+    flusher_step(f->s);
+    checkpointer_step(f->s, true);
+    while (clog_min(f->s->log) < t_ends)
+        assert_int_equal(clog_remove_first(f->s->log), 1);
+    fixture_close(f);
+}
+
+/* Consumers and the retained copies know these offsets, although the log does not. */
+static void offsets_of_messages_that_left_the_log_are_not_used_again(void **state)
+{
+    for (int i = 0; i < 8; i++) {
+        const bool batch = i & 1, whole_folder = i & 2, killed = i & 4;
+        struct fixture f;
+        make(&f, batch);
+        move_t_out_of_the_log(&f);
+        if (killed)
+            mark_killed(&f);
+        lose_without_trace(&f, whole_folder);
+        for (int64_t end = MESSAGES; end < MESSAGES + 2; end++) {
+            fixture_open(&f, false);
+            fixture_close(&f);
+            fixture_open(&f, false);
+            struct cq *q = store_queue(f.s, STR_LIT("T"), 0, false);
+            assert_int_equal(cq_min(q), MESSAGES);
+            assert_int_equal(cq_max(q), end);
+            assert_int_equal(fixture_put(&f, "T", 0, end, NULL), PUT_OK);
+            fixture_expect(&f, "T", 0, MESSAGES, end + 1);
+            fixture_close(&f);
+        }
+        fixture_free(&f);
+    }
+}
+
+/* The checkpoint of a running store vouches for no entry of a message that is not synced yet. */
+static void a_queue_in_use_loses_its_folder_in_a_crash(void **state)
+{
+    struct fixture f;
+    make(&f, false);
+    f.conf.flushDiskType = FLUSH_ASYNC;
+    fixture_open(&f, false);
+    assert_int_equal(fixture_put(&f, "T", 0, MESSAGES, NULL), PUT_OK);
+    checkpointer_step(f.s, true);
+    assert_true(f.s->ckpt.log_mark < clog_max(f.s->log));
+    store_die(f.s, "a crash", EIO);
+    fixture_close(&f);
+    lose_without_trace(&f, true);
+    fixture_open(&f, false);
+    expect_all(&f, MESSAGES + 1);
+    fixture_free(&f);
 }
 
 static void damage_to_one_queue_hides_no_other_loss(void **state)
@@ -255,6 +319,8 @@ int main(void)
         cmocka_unit_test(files_of_a_batch_queue),
         cmocka_unit_test(all_files),
         cmocka_unit_test(losses_that_leave_no_trace),
+        cmocka_unit_test(offsets_of_messages_that_left_the_log_are_not_used_again),
+        cmocka_unit_test(a_queue_in_use_loses_its_folder_in_a_crash),
         cmocka_unit_test(damage_to_one_queue_hides_no_other_loss),
         cmocka_unit_test(a_reader_begins_in_the_middle_of_the_hole),
         cmocka_unit_test(entries_of_this_run),
