@@ -8,7 +8,7 @@
 #include "os/clock.h"
 #include "os/thread.h"
 #include "store/deletion_int.h"
-#include "store/recover/queue_ends.h"
+#include "store/queue_ends.h"
 #include "store/replica.h"
 #include "store/store_int.h"
 

@@ -34,8 +34,8 @@
 #include "store/log/files.h"
 #include "store/log_ids.h"
 #include "store/offline/new_dir.h"
+#include "store/queue_ends.h"
 #include "store/read/early.h"
-#include "store/recover/queue_ends.h"
 #include "store/store_int.h"
 #include "store/trash.h"
 

@@ -9,7 +9,7 @@
  *     u8   length of the topic, followed by the topic
  *   u32  CRC-32 of all that
  */
-#include "store/recover/queue_ends.h"
+#include "store/queue_ends.h"
 
 #include <assert.h>
 #include <errno.h>

@@ -9,7 +9,7 @@
 #include "base/log.h"
 #include "base/minmax.h"
 #include "store/deletion_int.h"
-#include "store/recover/queue_ends.h"
+#include "store/queue_ends.h"
 #include "store/recover/recovery_int.h"
 
 enum {

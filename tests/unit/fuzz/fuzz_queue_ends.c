@@ -2,7 +2,7 @@
 #include "base/codec/crc.h"
 #include "base/log.h"
 #include "sim/simdisk/fs_sim.h"
-#include "store/recover/queue_ends.h"
+#include "store/queue_ends.h"
 #include "store/replica.h"
 #include "store/store.h"
 #include "unit/fuzz/must.h"

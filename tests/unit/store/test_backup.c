@@ -168,6 +168,22 @@ static void copy_of_a_stopped_store_starts_without_recovery(void **state)
     expect_in_copy(t, sent);
 }
 
+static void a_queue_that_the_copy_has_lost_is_rebuilt(void **state)
+{
+    struct test *t = *state;
+    struct backup_report r;
+    char path[FS_PATH_SIZE];
+    int64_t sent[QUEUES];
+    t->f.conf.sharedQueuesFrom = -1;
+    fill_and_stop(t);
+    back_up(t, &r);
+    assert_int_equal(fs_path(path, "%s/consumequeue/T0", t->to), 0);
+    assert_int_equal(fs_remove_tree(fs_real(), path), 0);
+    for (int q = 0; q < QUEUES; q++)
+        sent[q] = atomic_load(&t->sent[q]);
+    expect_in_copy(t, sent);
+}
+
 static void write_file(struct test *t, const char *name, const char *text)
 {
     char path[400], parent[FS_PATH_SIZE];
@@ -546,6 +562,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         T(copy_of_a_busy_store_has_what_was_acknowledged),
         T(copy_of_a_stopped_store_starts_without_recovery),
+        T(a_queue_that_the_copy_has_lost_is_rebuilt),
         T(overtaken_copy_has_what_the_cleaner_has_moved),
         T(copy_that_never_catches_up_fails),
         T(no_footer_is_left_without_its_part),

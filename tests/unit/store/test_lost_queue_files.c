@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "os/thread.h"
+#include "store/deletion.h"
 
 enum { PER_FILE = 100, FILES = 5, MESSAGES = 450 };
 enum harm { REMOVED, EMPTIED, SHORTENED, ZEROED, HARMS };
@@ -216,6 +217,24 @@ static void a_queue_in_use_loses_its_folder_in_a_crash(void **state)
     fixture_free(&f);
 }
 
+static void a_deleted_queue_is_not_a_lost_one(void **state)
+{
+    struct fixture f;
+    struct err err;
+    make(&f, false);
+    move_t_out_of_the_log(&f);
+    fixture_open(&f, false);
+    f.s->checkpointer.ends_due_ms = INT64_MAX; /* as with many queues: the saved ends still have T */
+    assert_int_equal(store_delete(f.s, DELETION_TOPIC, &STR_LIT("T"), 1, &err), 0);
+    flusher_step(f.s);
+    checkpointer_step(f.s, true);
+    store_die(f.s, "a crash", EIO);
+    fixture_close(&f);
+    fixture_open(&f, false);
+    assert_null(store_queue(f.s, STR_LIT("T"), 0, false));
+    fixture_free(&f);
+}
+
 static void damage_to_one_queue_hides_no_other_loss(void **state)
 {
     char path[FS_PATH_SIZE];
@@ -321,6 +340,7 @@ int main(void)
         cmocka_unit_test(losses_that_leave_no_trace),
         cmocka_unit_test(offsets_of_messages_that_left_the_log_are_not_used_again),
         cmocka_unit_test(a_queue_in_use_loses_its_folder_in_a_crash),
+        cmocka_unit_test(a_deleted_queue_is_not_a_lost_one),
         cmocka_unit_test(damage_to_one_queue_hides_no_other_loss),
         cmocka_unit_test(a_reader_begins_in_the_middle_of_the_hole),
         cmocka_unit_test(entries_of_this_run),

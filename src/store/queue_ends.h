@@ -2,8 +2,8 @@
  * A second record of where each queue ends. A queue that has lost its folder, or its last entries to zeros, looks intact:
  * it would hide those messages, and give their offsets to new ones.
  */
-#ifndef CROCKET_STORE_RECOVER_QUEUE_ENDS_H
-#define CROCKET_STORE_RECOVER_QUEUE_ENDS_H
+#ifndef CROCKET_STORE_QUEUE_ENDS_H
+#define CROCKET_STORE_QUEUE_ENDS_H
 
 #include <stdint.h>
 
