@@ -15,7 +15,6 @@
  *  120  i64  shared mark
  *  128  u32  folders, see enum checkpoint_folder
  *  132  u32  CRC-32 of bytes 64 to 131
- *  136  "ENDS" if the file queueends counts; 0 in files of earlier versions
  */
 #include "store/checkpoint.h"
 
@@ -35,7 +34,6 @@ enum {
 
 static const char own_magic[8] = {'C', 'R', 'O', 'C', 'K', 'E', 'T', '3'};
 static const char old_magic[8] = {'C', 'R', 'O', 'C', 'K', 'E', 'T', '2'};
-static const char ends_magic[4] = {'E', 'N', 'D', 'S'};
 
 int checkpoint_read(struct checkpoint *c, const struct fs *fs, const char *path, struct err *err)
 {
@@ -67,7 +65,6 @@ int checkpoint_read(struct checkpoint *c, const struct fs *fs, const char *path,
         c->index_mark = (int64_t)get_be64(own + 48);
         c->shared_mark = (int64_t)get_be64(own + 56);
         c->folders = size == OWN_SIZE ? get_be32(own + 64) : 0;
-        c->have_ends = memcmp(own + OWN_SIZE, ends_magic, sizeof ends_magic) == 0;
     }
     return 0;
 }
@@ -83,8 +80,6 @@ static void put_marks(uint8_t *page, const struct checkpoint *c)
     put_be64(own + 56, (uint64_t)c->shared_mark);
     put_be32(own + 64, c->folders);
     put_be32(own + OWN_SIZE - 4, crc32_ieee(own, OWN_SIZE - 4));
-    if (c->have_ends)
-        memcpy(own + OWN_SIZE, ends_magic, sizeof ends_magic);
 }
 
 static int write_in_place(const uint8_t page[FILE_SIZE], const struct fs *fs, const char *path)

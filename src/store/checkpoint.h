@@ -26,7 +26,6 @@ struct checkpoint {
     int64_t index_mark;  /* keys of all records below this offset are durable in index files */
     int64_t shared_mark; /* the shared files of small queues are durable below this position; -1: there are none */
     uint32_t folders;    /* checkpoint_folder bits: queue folders that existed when the checkpoint was written */
-    bool have_ends;      /* the file of queue_ends.h counts: nothing that ignores it has changed the store */
     bool lost;           /* the file is missing, cut short or damaged: nothing is known about what was durable */
 };
 

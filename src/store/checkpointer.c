@@ -126,9 +126,6 @@ static bool save_ends(struct store *s, int64_t queues_mark, int64_t now)
         return false;
     }
     s->checkpointer.ends_due_ms = saved ? now + (int64_t)store_queue_count(s) / QUEUES_PER_MS : 0;
-    pthread_mutex_lock(&s->ckpt_lock);
-    s->ckpt.have_ends = saved;
-    pthread_mutex_unlock(&s->ckpt_lock);
     return true;
 }
 

@@ -30,6 +30,7 @@
 #include "message/topic_names.h"
 #include "os/clock.h"
 #include "store/deletion_int.h"
+#include "store/queue_ends.h"
 #include "store/read/early.h"
 #include "store/trash.h"
 
@@ -445,8 +446,8 @@ static const char *log_name(char out[LOG_NAME], int64_t offset)
  * log does not start, and a timer would report the messages of its old entries as lost. */
 static int remove_derived(const struct trash *t, const struct trash_label *label, struct err *err)
 {
-    static const char *const names[] = {"checkpoint", "consumequeue", "batchconsumequeue", "sharedqueues",
-                                        "index",      "indexsummary", "compaction",        "timerlog"};
+    static const char *const names[] = {"checkpoint",   "consumequeue", "batchconsumequeue", "sharedqueues", "index",
+                                        "indexsummary", "compaction",   "timerlog",          QUEUE_ENDS_FILE};
     char path[FS_PATH_SIZE];
     for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {
         int r = fs_path(path, "%s/%s", t->root, names[i]);

@@ -101,28 +101,40 @@ static bool restore_end(struct store *s, const struct queue_end *e)
     return true;
 }
 
+/* A Java broker deletes topics without a record in the log, so after its run a rebuild could bring their messages back. */
+static bool may_rebuild(const struct store *s)
+{
+    return s->ckpt.have_marks || s->ckpt.lost;
+}
+
+/* Returns 0, 1 if the saved ends are outdated, or a negative errno value. */
 static int compare(struct store *s, struct str saved, int64_t mark, int64_t *from)
 {
     struct bytes_reader in = {.left = saved};
     const int64_t saved_at = (int64_t)read_u64(&in), log_min = clog_min(s->log);
+    bool outdated = false;
     if (saved_at < log_min)
-        return 0; /* the log no longer tells which topics were deleted since */
+        return 1; /* the log no longer tells which topics were deleted since */
     for (struct queue_end e; read_end(&in, &e);) {
         const struct cq *q = store_queue(s, e.topic, e.id, false);
         if (!is_shorter(s, q, &e, mark))
             continue;
+        const bool is_in_log = e.log_end > log_min;
+        if (is_in_log && !may_rebuild(s)) {
+            outdated = true;
+            continue;
+        }
         LOG_LIMITED(LOG_WARN, "store",
                     "consume queue %.*s/%d has lost entries: it ends at %" PRId64 ", not at %" PRId64, STR_ARG(e.topic),
                     e.id, q ? cq_next(q) : 0, e.offset);
-        if (e.log_end > log_min) {
+        if (is_in_log)
             *from = min_i64(*from, q ? cq_last_end(q) : 0);
-            continue;
-        }
-        if (!restore_end(s, &e))
+        else if (!restore_end(s, &e))
             return -ENOMEM;
-        *from = min_i64(*from, saved_at); /* it may have got and lost further entries since */
+        else if (may_rebuild(s))
+            *from = min_i64(*from, saved_at); /* it may have got and lost further entries since */
     }
-    return 0;
+    return outdated;
 }
 
 int queue_ends_compare(struct store *s, int64_t mark, int64_t *from, struct err *err)
@@ -130,8 +142,6 @@ int queue_ends_compare(struct store *s, int64_t mark, int64_t *from, struct err 
     char path[FS_PATH_SIZE], *data = NULL;
     size_t n = 0;
     *from = INT64_MAX;
-    if (!s->ckpt.have_marks || !s->ckpt.have_ends)
-        return 0;
     int r = fs_path(path, "%s/" QUEUE_ENDS_FILE, s->conf.storePathRootDir);
     if (r == 0)
         r = fs_load(s->fs, path, FILE_MAX, &data, &n);
@@ -142,5 +152,7 @@ int queue_ends_compare(struct store *s, int64_t mark, int64_t *from, struct err 
     else if (r == 0)
         LOG(LOG_WARN, "store", "%s is damaged, so this start cannot tell whether a queue has lost its end", path);
     free(data);
-    return r ? err_sys(err, -r, "cannot use %s; if the file is unreadable, remove it", path) : 0;
+    if (r > 0)
+        r = s->fs->unlink(s->fs, path); /* a later start would not know that they are outdated */
+    return r ? err_sys(err, -r, "cannot use %s; if the disk is healthy, remove that file", path) : 0;
 }

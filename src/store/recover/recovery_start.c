@@ -101,7 +101,7 @@ static int choose_start(struct recovery *r, struct err *err)
         if (fits)
             return fits < 0 ? recovery_unreadable(s, r->start, fits, err) : 0;
         LOG(LOG_WARN, "store", "the checkpoint does not match the commit log; recovering by file times instead");
-        s->ckpt.have_marks = s->ckpt.have_ends = false;
+        s->ckpt.have_marks = false;
         r->safe = -1;
     }
     r->start = start_by_file(s);

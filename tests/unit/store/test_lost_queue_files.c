@@ -7,6 +7,7 @@
 
 #include "os/thread.h"
 #include "store/deletion.h"
+#include "store/offline/repair.h"
 
 enum { PER_FILE = 100, FILES = 5, MESSAGES = 450 };
 enum harm { REMOVED, EMPTIED, SHORTENED, ZEROED, HARMS };
@@ -217,6 +218,40 @@ static void a_queue_in_use_loses_its_folder_in_a_crash(void **state)
     fixture_free(&f);
 }
 
+static void a_rebuild_on_request_keeps_the_saved_ends(void **state)
+{
+    struct fixture f;
+    struct err err;
+    make(&f, false);
+    move_t_out_of_the_log(&f);
+    lose_without_trace(&f, false);
+    assert_int_equal(store_rebuild_at_start(f.fs, f.dir.path, &err), 0);
+    fixture_open(&f, false);
+    assert_int_equal(cq_max(store_queue(f.s, STR_LIT("T"), 0, false)), MESSAGES);
+    fixture_free(&f);
+}
+
+/* Java deletes a topic by removing its folder, and changes the times in the checkpoint. */
+static void a_topic_that_java_has_deleted_stays_deleted(void **state)
+{
+    struct fixture f;
+    struct checkpoint c;
+    struct err err;
+    char path[FS_PATH_SIZE];
+    make(&f, false);
+    lose_without_trace(&f, true);
+    assert_int_equal(fs_path(path, "%s/checkpoint", f.dir.path), 0);
+    assert_int_equal(checkpoint_read(&c, f.fs, path, &err), 0);
+    c.have_marks = false;
+    assert_int_equal(checkpoint_write(&c, f.fs, path, &err), 0);
+    for (int start = 0; start < 2; start++) {
+        fixture_open(&f, false);
+        assert_null(store_queue(f.s, STR_LIT("T"), 0, false));
+        fixture_close(&f);
+    }
+    fixture_free(&f);
+}
+
 static void a_deleted_queue_is_not_a_lost_one(void **state)
 {
     struct fixture f;
@@ -340,6 +375,8 @@ int main(void)
         cmocka_unit_test(losses_that_leave_no_trace),
         cmocka_unit_test(offsets_of_messages_that_left_the_log_are_not_used_again),
         cmocka_unit_test(a_queue_in_use_loses_its_folder_in_a_crash),
+        cmocka_unit_test(a_rebuild_on_request_keeps_the_saved_ends),
+        cmocka_unit_test(a_topic_that_java_has_deleted_stays_deleted),
         cmocka_unit_test(a_deleted_queue_is_not_a_lost_one),
         cmocka_unit_test(damage_to_one_queue_hides_no_other_loss),
         cmocka_unit_test(a_reader_begins_in_the_middle_of_the_hole),
