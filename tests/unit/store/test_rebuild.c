@@ -178,6 +178,18 @@ static void queues_of_unconfirmed_messages_are_noticed(void **state)
 }
 
 /* Far enough only. */
+/* The broker waits so before it saves consumer offsets, while the log seems to end with its last file. */
+static void waiting_for_a_flush_vouches_for_nothing(void **state)
+{
+    make_lost();
+    fixture_open(&f, false);
+    assert_true(store_rebuilding(f.s));
+    assert_true(store_wait_flushed(f.s, store_log_end(f.s)));
+    const int64_t synced = f.s->sync_mark.offset;
+    rebuild_all();
+    assert_true(synced <= store_log_end(f.s));
+}
+
 static void a_short_log_is_rebuilt_at_once(void **state)
 {
     make_lost();
@@ -357,6 +369,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(old_messages_are_read_meanwhile, setup, teardown),
         cmocka_unit_test_setup_teardown(queues_of_unconfirmed_messages_are_noticed, setup, teardown),
         cmocka_unit_test_setup_teardown(a_short_log_is_rebuilt_at_once, setup, teardown),
+        cmocka_unit_test_setup_teardown(waiting_for_a_flush_vouches_for_nothing, setup, teardown),
         cmocka_unit_test_setup_teardown(its_threads_start_at_the_end, setup, teardown),
         cmocka_unit_test_setup_teardown(a_stop_is_gone_on_from, setup, teardown),
         cmocka_unit_test_setup_teardown(a_death_loses_nothing, setup, teardown),
