@@ -183,7 +183,9 @@ bool cq_begin_at(struct cq *q, int64_t queue_offset)
 {
     if (cq_has_files(q) || atomic_load(&q->next) > atomic_load(&q->min) || cq_next(q) > queue_offset)
         return false;
-    if (q->batch) { /* its offsets count messages; the positions of its entries stay */
+    if (cq_next(q) == queue_offset)
+        return true; /* expired entries that are not written yet still get their file */
+    if (q->batch) {  /* its offsets count messages; the positions of its entries stay */
         atomic_store(&q->batch->max, queue_offset);
         atomic_store(&q->batch->min, queue_offset);
         atomic_store(&q->batch->next, queue_offset);

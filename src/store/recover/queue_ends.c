@@ -2,8 +2,8 @@
  * Format of the file queueends, big-endian:
  *   i64  the log offset up to which the queues were durable when it was written
  *   for each queue that has files of its own (the shared files have checksums and a mark instead):
- *     i64  the queue offset behind its last message
- *     i64  the log offset at which the record of that message ends
+ *     i64  the queue offset behind its last visible message
+ *     i64  the log offset at which the record of its last message ends
  *     i32  queue id
  *     u8   1 for a batch queue
  *     u8   length of the topic, followed by the topic
@@ -34,7 +34,8 @@ struct queue_end {
 
 static void add_queue(void *out, struct cq *q)
 {
-    /* In this order, so that an append meanwhile cannot make the queue look longer than it was at log_end. */
+    /* The offset matters only once the last message has left the log, and by then it is visible. It is read first, so
+     * that an append meanwhile cannot make it too high for log_end. */
     const int64_t offset = cq_max(q), log_end = cq_last_end(q);
     const struct str topic = cq_topic(q);
     if (offset == 0 || log_end == 0 || !cq_has_own_files(q))
@@ -81,9 +82,7 @@ static bool is_shorter(struct store *s, const struct cq *q, const struct queue_e
     if (q == NULL)
         return true;
     /* Entries behind the mark may be gone with their records. If only they are missing, recovery sees the gap itself. */
-    if (e->log_end > mark)
-        return !cq_has_files(q);
-    return cq_next(q) < e->offset && cq_last_end(q) < e->log_end;
+    return e->log_end > mark ? !cq_has_files(q) : cq_last_end(q) < e->log_end;
 }
 
 /* Gives the queue an entry for its last message. Nobody follows the entry, since it points in front of the log. */
@@ -124,9 +123,9 @@ static int compare(struct store *s, struct str saved, int64_t mark, int64_t *fro
             outdated = true;
             continue;
         }
-        LOG_LIMITED(LOG_WARN, "store",
-                    "consume queue %.*s/%d has lost entries: it ends at %" PRId64 ", not at %" PRId64, STR_ARG(e.topic),
-                    e.id, q ? cq_next(q) : 0, e.offset);
+        LOG(LOG_WARN, "store", "consume queue %.*s/%d has lost entries from offset %" PRId64 " on; %s",
+            STR_ARG(e.topic), e.id, q ? cq_next(q) : 0,
+            is_in_log ? "rebuilding them" : "their messages have left the log, so it gets its end back");
         if (is_in_log)
             *from = min_i64(*from, q ? cq_last_end(q) : 0);
         else if (!restore_end(s, &e))

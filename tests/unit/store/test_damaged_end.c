@@ -153,6 +153,7 @@ static void a_damaged_queue_is_named(void **state)
     assert_int_equal(fs_read_all(f.fs, fd, first, sizeof first, 0), 0);
     assert_int_equal(fs_write_all(f.fs, fd, first, sizeof first, VICTIM * ENTRY), 0);
     f.fs->close(f.fs, fd);
+    assert_int_equal(f.fs->unlink(f.fs, "/store/queueends"), 0); /* with it, the second start would mend the queue */
     expect_refusal("consume queue T/0");
     be_a_replica(); /* fetching the messages again would not mend the queue */
     expect_refusal("consume queue T/0");

@@ -8,6 +8,8 @@
 #include "os/thread.h"
 #include "store/deletion.h"
 #include "store/offline/repair.h"
+#include "store/read/tier_hook.h"
+#include "store/replica.h"
 
 enum { PER_FILE = 100, FILES = 5, MESSAGES = 450 };
 enum harm { REMOVED, EMPTIED, SHORTENED, ZEROED, HARMS };
@@ -187,10 +189,12 @@ static void offsets_of_messages_that_left_the_log_are_not_used_again(void **stat
         lose_without_trace(&f, whole_folder);
         for (int64_t end = MESSAGES; end < MESSAGES + 2; end++) {
             fixture_open(&f, false);
+            store_queue_begins(f.s, store_queue(f.s, STR_LIT("T"), 0, false), end); /* as the retained copies do */
             fixture_close(&f);
             fixture_open(&f, false);
             struct cq *q = store_queue(f.s, STR_LIT("T"), 0, false);
             assert_int_equal(cq_min(q), MESSAGES);
+            assert_true(cq_has_files(q));
             assert_int_equal(cq_max(q), end);
             assert_int_equal(fixture_put(&f, "T", 0, end, NULL), PUT_OK);
             fixture_expect(&f, "T", 0, MESSAGES, end + 1);
@@ -215,6 +219,29 @@ static void a_queue_in_use_loses_its_folder_in_a_crash(void **state)
     lose_without_trace(&f, true);
     fixture_open(&f, false);
     expect_all(&f, MESSAGES + 1);
+    fixture_free(&f);
+}
+
+static void entries_that_were_not_visible_at_the_stop(void **state)
+{
+    enum { UNCONFIRMED = 10 };
+    struct fixture f;
+    make(&f, false);
+    fixture_open(&f, false);
+    store_confirm(f.s, clog_max(f.s->log)); /* as on a replica, which learns later what the others have */
+    for (int64_t n = MESSAGES; n < MESSAGES + UNCONFIRMED; n++)
+        assert_int_equal(fixture_put(&f, "T", 0, n, NULL), PUT_OK);
+    assert_int_equal(fixture_put(&f, "Other", 0, 10, NULL), PUT_OK);
+    flusher_step(f.s);
+    assert_int_equal(cq_max(store_queue(f.s, STR_LIT("T"), 0, false)), MESSAGES);
+    fixture_close(&f);
+    char path[FS_PATH_SIZE];
+    assert_int_equal(fs_path(path, "%s/consumequeue/T/0/%020d", f.dir.path, (FILES - 1) * PER_FILE * CQ_ENTRY_SIZE), 0);
+    int fd = f.fs->open(f.fs, path, FS_WRITE);
+    assert_int_equal(fs_write_zeros(f.fs, fd, MESSAGES % PER_FILE * CQ_ENTRY_SIZE, UNCONFIRMED * CQ_ENTRY_SIZE), 0);
+    f.fs->close(f.fs, fd);
+    fixture_open(&f, false);
+    expect_all(&f, MESSAGES + UNCONFIRMED);
     fixture_free(&f);
 }
 
@@ -375,6 +402,7 @@ int main(void)
         cmocka_unit_test(losses_that_leave_no_trace),
         cmocka_unit_test(offsets_of_messages_that_left_the_log_are_not_used_again),
         cmocka_unit_test(a_queue_in_use_loses_its_folder_in_a_crash),
+        cmocka_unit_test(entries_that_were_not_visible_at_the_stop),
         cmocka_unit_test(a_rebuild_on_request_keeps_the_saved_ends),
         cmocka_unit_test(a_topic_that_java_has_deleted_stays_deleted),
         cmocka_unit_test(a_deleted_queue_is_not_a_lost_one),
