@@ -183,6 +183,7 @@ static bool has_later_log(const struct machine *m)
 /* It was elected before its first comparison, and consumers skipped as many new messages as such a queue had had. */
 void new_replica_fails_when_it_has_the_log(void)
 {
+    world.lacks_trash = true; /* it keeps a log file in which the operator has deleted a topic and used it again */
     world.expires = true;
     start_clients();
     fibre_run(NULL, "idle", fill_idle_queue, NULL);
@@ -193,6 +194,7 @@ void new_replica_fails_when_it_has_the_log(void)
     clean_for(10000);
     const struct cq *q = store_queue(broker_store(master()->broker), STR_LIT("idle"), 0, false);
     CHECK(q && cq_min(q) >= IDLE_MESSAGES, "the idle queue does not expire");
+    CHECK(has_later_log(master()), "the master's log does not expire");
     struct machine *m = &world.machines[CONTROLLERS + (master()->number - CONTROLLERS + 1) % BROKERS];
     machine_replace(m);
     m->store_conf.sharedQueuesFrom = (int32_t)(world.seed % 2);

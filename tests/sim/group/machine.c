@@ -118,6 +118,8 @@ static void configure(struct machine *m)
     set(m, "allAckInSyncStateSet", "true");
     m->store_conf.minInSyncReplicas = world.least_in_sync;
     m->conf.brokerElectionPriority = (int32_t)(m->number - CONTROLLERS);
+    if (world.lacks_trash)
+        set(m, "deleteGraceHours", "0");
     for (size_t i = 0; world.settings && world.settings[i][0]; i++)
         set(m, world.settings[i][0], world.settings[i][1]);
 }

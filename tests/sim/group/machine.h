@@ -64,6 +64,7 @@ extern struct world {
     const char *const (*settings)[2]; /* more keys for brokers, with their values; the last is NULL */
     int32_t log_file_bytes;           /* 0: the usual size */
     bool expires;                     /* log files older than an hour may be deleted */
+    bool lacks_trash;                 /* deleted topics are gone at once */
     bool clocks_differ;               /* wall clocks are seconds apart, and may step */
     bool logs_have_holes;             /* possibly: the power or a disk has failed */
     void (*changed)(void);            /* the controllers have agreed on something */
