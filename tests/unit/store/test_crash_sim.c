@@ -438,6 +438,9 @@ static void lose_folders(struct sim *m)
         SAY(m, "%s is lost\n", folders[i]);
         assert_int_equal(fs_remove_tree(fs, folders[i]), 0);
     }
+    /* Without the saved ends only the checkpoint tells of a rebuild that was interrupted. */
+    if (dice(m, 3) && fs_exists(fs, "/store/queueends"))
+        assert_int_equal(fs->unlink(fs, "/store/queueends"), 0);
     assert_int_equal(fs->sync_dir(fs, "/store"), 0);
 }
 
