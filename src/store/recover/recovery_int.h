@@ -5,10 +5,10 @@
 #include "store/log/cursor.h"
 #include "store/recover/recovery.h"
 
-/* A queue with new entries that are not visible yet. */
 /* Limit for queue offsets: a larger one, multiplied by the size of an entry, could overflow. */
 static const int64_t QUEUE_OFFSET_MAX = INT64_MAX / 64;
 
+/* A queue with new entries that are not visible yet. */
 struct touched {
     struct cq *q;
     uint64_t loops; /* bit mask of the event loops to wake for the new entries */
