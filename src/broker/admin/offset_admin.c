@@ -54,6 +54,19 @@ static bool check_role(const struct broker *b, const char *what, struct refusal 
            refuse(no, REFUSED_SYSTEM_ERROR, "Can not %s offset in slave broker: ask its master", what);
 }
 
+/* A group that reads lite topics has its offsets in those. Offsets in their parent would move nothing, and would stay as a
+ * lag that nobody consumes. */
+static bool check_not_lite_parent(struct broker *b, const struct reset_args *args, struct arena *a, struct refusal *no)
+{
+    const struct group_config *g = group_config_of(b->groups, args->group, a);
+    if (g == NULL || !str_eq(group_attribute(g, STR_LIT("lite.bind.topic")), args->topic))
+        return true;
+    return refuse(no, REFUSED_ILLEGAL_OPERATION,
+                  "group %.*s reads the lite topics of %.*s, and has no position in that topic itself. "
+                  "Lite topics cannot be reset from here: leave this step out",
+                  STR_ARG(args->group), STR_ARG(args->topic));
+}
+
 /* Limits the new offset to the end offset of the queue. As in Java, end offset + 1 is accepted, too; a group with that
  * offset skips the next message. Messages that consumers cannot see yet count: a new master may hide all of them. */
 static int64_t until_end(struct broker *b, const struct reset_args *args)
@@ -197,6 +210,8 @@ bool offsets_reset(struct broker *b, const struct caller *c, const struct reset_
     const struct topic *t = topic_find(b->topics, args->topic);
     if (t == NULL)
         return refuse(no, REFUSED_TOPIC_NOT_EXIST, "Topic %.*s does not exist", STR_ARG(args->topic));
+    if (!check_not_lite_parent(b, args, a, no))
+        return false;
     bool here = b->conf->useServerSideResetOffset;
     if (here && group_known(b->groups, args->group) == NULL)
         return refuse(no, REFUSED_SUBSCRIPTION_GROUP_NOT_EXIST, "Group %.*s does not exist", STR_ARG(args->group));
@@ -220,6 +235,8 @@ bool offsets_set_first(struct broker *b, const struct caller *c, const struct re
     const struct topic *t = topic_find(b->topics, args->topic);
     if (t == NULL)
         return refuse(no, REFUSED_TOPIC_NOT_EXIST, "Topic %.*s does not exist", STR_ARG(args->topic));
+    if (!check_not_lite_parent(b, args, a, no))
+        return false;
     if (atomic_load(&t->mapping) || atomic_load(&t->places) || !mirror_delivers(atomic_load(&t->mirror_role)))
         return refuse(
             no, REFUSED_ILLEGAL_OPERATION,

@@ -9,7 +9,7 @@ from harness.protocols.admin_service import OK, ask_admin, connect_consumer
 from harness.protocols.grpc import duration
 from harness.protocols.http2 import field
 from harness.protocols.remoting import ACK, COMMIT, HEARTBEAT, POP, Remoting
-from harness.servers import NAMES, crocket, printed, servers
+from harness.servers import NAMES, crocket, exits, printed, servers
 
 ADMIN, PROXY, STORED = 8088, 18081, 10
 remoting = Remoting(NAMES)
@@ -174,6 +174,7 @@ def lite_topics():
             remoting.send("lite", "x", lite=name)
     assert len([message for name in "ab" for message in remoting.consume_lite("lite", "lite", name)]) == 5
     remoting.send("lite", "x", lite="a")
+    exits(1, "group lite reads the lite topics of lite", "reset group lite -t lite --to start")  # it left a lag that nobody consumes
     expect("lite", "lite topics", 6, in_flight=5)
     assert printed("admin getLiteGroupInfo -p lite -g lite")["totalLagCount"] == 6
     assert [accumulation("lite", {4: name}) for name in ("a", "b", "unused")] == [3, 3, 0]
