@@ -13,7 +13,7 @@ POLICY = dict(groupRetryPolicy=dict(type="EXPONENTIAL"), retryPolicyForPulls=Tru
 
 
 class Case(Kind):
-    first_s = None  # when the first message came
+    first_s = None  # when the call began that got the first message
 
     def set_group(self, addresses):
         attributes = {f"+{name}": value for name, value in LIMITS.items()}
@@ -39,11 +39,11 @@ class Case(Kind):
 
     def collect(self):
         """Only the harness's own consumers get their messages in this call, so that it has their times."""
-        before, began_s = len(self.ledger.deliveries), time.monotonic()
+        before = len(self.ledger.deliveries)
+        if before == 0:  # before the call, which can deliver a message and then fail
+            self.first_s = time.monotonic()
         super().collect()
         count = len(self.ledger.deliveries)
-        if before == 0 and count:
-            self.first_s = began_s
         is_measured = self.protocol in (*REMOTING, *GRPC, *HTTP)
         if is_measured and before < count == COUNT and time.monotonic() - self.first_s < COUNT - 2:
             self.fail("early", f"{count} messages in {time.monotonic() - self.first_s:.1f} s, at a limit of 1 a second")
