@@ -122,15 +122,29 @@ static int keep(void *arg, int64_t from, int64_t to, unsigned flags)
         LOG_LIMITED(passes ? LOG_INFO : LOG_ERROR, "tier", "keeping the oldest commit log file: %s", r->not_saved.text);
     if (result == 0 || passes)
         r->not_saved.code = 0;
+    r->room_wanted = result == -ENOSPC && retained_lacks_room(r, to - from) ? to - from : 0;
     retained_report(r);
     pthread_mutex_unlock(&r->changing);
     return result;
+}
+
+/* Once the disk has room again, the log file may stay until it expires, so no later save would end the finding. */
+static void notice_room(struct retained *r)
+{
+    pthread_mutex_lock(&r->changing);
+    if (r->room_wanted && !retained_lacks_room(r, r->room_wanted)) {
+        r->room_wanted = 0;
+        r->not_saved.code = 0;
+        retained_report(r);
+    }
+    pthread_mutex_unlock(&r->changing);
 }
 
 static void tend(void *arg, bool now)
 {
     struct retained *r = arg;
     struct tier *t = r->t;
+    notice_room(r);
     if (!atomic_load(&r->is_active))
         return;
     const struct trash trash = trash_of(t->conf.store, t->fs);

@@ -18,6 +18,7 @@ struct retained {
     atomic_bool is_active;     /* the folder exists, and the store has the hook */
     pthread_mutex_t changing;  /* held while parts are added or removed; guards the members below */
     struct err not_saved;      /* why the oldest log file has no parts; code 0: it has not failed */
+    int64_t room_wanted;       /* bytes of that file, if the disk had no room for them; otherwise 0 */
     struct err not_listed;     /* why the folder could not be compared with the catalogue */
     int64_t read_until_ms;     /* monotonic time until which the read marks are recent enough for a census */
     enum read_offsets offsets; /* what they are worth */
@@ -29,6 +30,7 @@ struct store_tier_hook retained_hook(struct retained *r);
 int retained_activate(struct retained *r, struct err *err);
 void retained_look(struct retained *r);   /* compares the folder with the catalogue; call with `changing` held */
 void retained_report(struct retained *r); /* updates the sizes and the finding; likewise */
+bool retained_lacks_room(const struct retained *r, int64_t bytes); /* for a part of this size */
 /* Writes the parts of the log file [from, to). Call with `changing` held. keep: bits of enum keep_flag. */
 int retained_save(struct retained *r, int64_t from, int64_t to, unsigned keep, struct err *err);
 /* Returns the size of a part's file; -1: it cannot be found. */

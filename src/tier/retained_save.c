@@ -254,11 +254,18 @@ static int32_t generation_of(struct retained *r, const struct part_footer *f)
     return generation;
 }
 
+bool retained_lacks_room(const struct retained *r, int64_t bytes)
+{
+    const struct tier *t = r->t;
+    int64_t total, usable;
+    return t->fs->space(t->fs, t->conf.folder, &total, &usable) == 0 &&
+           usable - bytes < min_i64(total / FREE_PARTS, FREE_MAX);
+}
+
 static int write_part(struct file_saving *v, const struct log_range *range, struct err *err)
 {
     struct tier *t = v->r->t;
     struct part_footer f;
-    int64_t total, usable;
     if (!part_build_end(v->part, range->end) || (t->conf.store->enableLmq && !part_build_light(v->part)))
         return err_set(err, ENOMEM, "out of memory for a part of the log");
     if (part_footer_read(&f, part_build_footer(v->part), err))
@@ -267,8 +274,7 @@ static int write_part(struct file_saving *v, const struct log_range *range, stru
     part_footer_free(&f);
     if (generation < 0)
         return 0;
-    if (t->fs->space(t->fs, t->conf.folder, &total, &usable) == 0 &&
-        usable - (int64_t)part_build_size(v->part) < min_i64(total / FREE_PARTS, FREE_MAX))
+    if (retained_lacks_room(v->r, (int64_t)part_build_size(v->part)))
         return err_sys(err, ENOSPC, "cannot copy its messages to %s", t->dir);
     if (retained_activate(v->r, err))
         return -1;

@@ -429,6 +429,24 @@ static void a_full_disk_takes_the_log_first(void **state)
     end(&k);
 }
 
+static void the_finding_ends_when_the_disk_has_room_again(void **state)
+{
+    struct kept k;
+    make(&k, 1);
+    k.f.s->conf.fileReservedTime = 72;
+    put(&k, "L", 0, 100);
+    fill(&k);
+    clean(&k);
+    fs_sim_space(k.disk, fs_sim_used(k.disk));
+    clean(&k);
+    assert_non_null(strstr(k.problem, "No space"));
+    fs_sim_space(k.disk, 1 << 30);
+    clean(&k);
+    assert_int_equal(clog_min(k.f.s->log), 0);
+    assert_string_equal(k.problem, "");
+    end(&k);
+}
+
 /* ---- replicas and backups ---- */
 
 static int read_other(void *arg, struct str name, int64_t at, void *to, size_t n, struct err *err)
@@ -905,6 +923,7 @@ int main(void)
         cmocka_unit_test(floors_apply_to_parts),
         cmocka_unit_test(parts_count_towards_the_share_of_a_disk),
         cmocka_unit_test(a_full_disk_takes_the_log_first),
+        cmocka_unit_test(the_finding_ends_when_the_disk_has_room_again),
         cmocka_unit_test(an_empty_replica_copies_the_parts),
         cmocka_unit_test(damage_in_a_part_costs_one_message),
         cmocka_unit_test(a_check_finds_damage_in_a_part),
